@@ -135,7 +135,7 @@ enum Command {
     },
     /// Deposit and withdraw ether through the bridge
     Bridge(BridgeArgs),
-    /// Show the status of a transaction
+    /// Show the status of a transaction, prove its delay, or force its inclusion
     Tx(TxArgs),
     /// Show or validate a node's effective configuration
     #[command(subcommand)]
@@ -253,7 +253,7 @@ fn run(cli: Cli) -> Result<()> {
             Command::Evidence { chain, args } => args.run(&chain, output).await,
             Command::Fees { chain, args } => args.run(&chain, output).await,
             Command::Bridge(args) => args.run(output).await,
-            Command::Tx(args) => args.run(output).await,
+            Command::Tx(args) => Box::pin(args.run(output)).await,
             Command::Config(command) => command.run(output).await,
             Command::Haproxy { chain, command } => command.run(&chain, output).await,
             Command::Monitoring { chain, command } => command.run(&chain, output).await,

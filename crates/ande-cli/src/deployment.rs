@@ -97,6 +97,21 @@ impl ChainArgs {
         Ok(Some(network))
     }
 
+    /// Whether a flag names the consensus contract.
+    pub(crate) const fn names_contract(&self) -> bool {
+        self.config.is_some() || self.network.is_some() || self.consensus.is_some()
+    }
+
+    /// Returns these flags with `--consensus` set.
+    pub(crate) fn with_consensus(&self, consensus: Address) -> Self {
+        Self { consensus: Some(consensus), ..self.clone() }
+    }
+
+    /// Returns the sponsor contract that the network file names.
+    pub(crate) fn sponsor(&self) -> Result<Option<Address>> {
+        Ok(self.network()?.and_then(|network| network.contracts.sponsor))
+    }
+
     /// Returns the genesis of the network file, or else that of the configuration of an EVM chain.
     pub(crate) fn genesis(&self) -> Result<Option<EvmGenesis>> {
         if let Some(network) = self.network()? {

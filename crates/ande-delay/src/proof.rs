@@ -1,6 +1,7 @@
 //! The proof file.
 
 use alloy_primitives::{Address, Bytes};
+use ande_contracts::AndeSponsor;
 use ande_primitives::{MAX_COMMITTEE, Round, Signature, SignedAcceptance};
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +81,31 @@ impl DelayProof {
         match lists.into_iter().find(|(_, length, limit)| length > limit) {
             Some((name, _, limit)) => Err(FileError::TooMany(name, limit)),
             None => Ok(proof),
+        }
+    }
+}
+
+/// The contract takes the fields that all acceptances share from the first one.
+impl From<DelayProof> for AndeSponsor::DelayProof {
+    fn from(proof: DelayProof) -> Self {
+        let shared = proof.acceptances.first().map(|it| it.acceptance).unwrap_or_default();
+        let acceptances = proof.acceptances.iter().map(|signed| AndeSponsor::SignedAcceptance {
+            height: signed.acceptance.height.0,
+            timestampMs: signed.acceptance.timestamp_ms,
+            signature: signed.signature.as_bytes().into(),
+        });
+        Self {
+            transaction: proof.transaction,
+            sender: shared.sender,
+            nonce: shared.nonce,
+            maxFeePerGas: shared.max_fee_per_gas,
+            maxCost: shared.max_cost,
+            acceptances: acceptances.collect(),
+            header: proof.header,
+            execution: proof.execution,
+            round: proof.round.0,
+            votes: proof.votes.iter().map(|vote| vote.as_bytes().into()).collect(),
+            accountProof: proof.account_proof,
         }
     }
 }

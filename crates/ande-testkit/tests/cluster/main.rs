@@ -7,6 +7,7 @@ mod cluster_changes;
 mod crashes;
 mod crypto;
 mod damage;
+mod delay;
 mod devnet;
 mod documents;
 mod drain;

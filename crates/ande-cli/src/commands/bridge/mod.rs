@@ -37,6 +37,7 @@ use self::{
 };
 pub(super) use self::{
     payer::Payer,
+    sending::poll_again,
     withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},
 };
 use crate::output::Output;

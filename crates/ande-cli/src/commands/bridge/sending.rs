@@ -65,7 +65,7 @@ impl Done {
 }
 
 /// Polls a message after a pause. Tolerates a short outage and a node that is a block behind.
-pub(super) async fn poll_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
+pub(crate) async fn poll_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
     let mut failed = 0;
     loop {
         tokio::time::sleep(

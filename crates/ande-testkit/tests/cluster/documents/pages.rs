@@ -7,20 +7,19 @@ use alloy::{
     primitives::{keccak256, utils::parse_ether},
     signers::local::PrivateKeySigner,
 };
-use ande_devnet::{Account, BANK_KEY, fund, repository_root, wait_until};
+use ande_devnet::{Account, BANK_KEY, fund, repository_root};
 use ande_testkit::{Plan, TestCluster, cast};
 use eyre::{Result, WrapErr as _, ensure};
 
-use super::{LIMIT, STAKE, can_run, contracts, path, read, run};
+use super::{STAKE, can_run, contracts, path, read, run};
 use crate::forks::now;
 
 /// Documents whose commands run here.
-const RUN: [&str; 7] = [
+const RUN: [&str; 6] = [
     "README.md",
     "docs/tutorials/devnet.md",
     "docs/chain-owners/high-availability.md",
     "docs/chain-owners/migrate.md",
-    "docs/developers/forced-inclusion.md",
     "docs/chain-owners/hard-forks.md",
     "docs/chain-owners/deploy-contracts.md",
 ];
@@ -30,6 +29,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/tutorials/bridge.md",
     "docs/chain-owners/bridge-incident.md",
     "docs/validators/rewards.md",
+    // `delay`
+    "docs/developers/forced-inclusion.md",
     // `bridge::exit`
     "docs/tutorials/bridge-exit.md",
     // `documents::launch`
@@ -176,7 +177,6 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
         ("CONSENSUS", addresses.consensus.to_string()),
         ("COORDINATOR", addresses.coordinator.to_string()),
         ("PEER_ID", keccak256(validator.address()).to_string()),
-        ("FEE", "100000000000000".into()),
         ("KEY", secret(&deployer)),
         ("OWNER_KEY_FILE", owner_key.display().to_string()),
         ("TIME", (now() + 86_400).to_string()),
@@ -221,10 +221,7 @@ async fn every_command_of_every_document_runs_or_is_named_with_the_reason() -> R
                 for (written, here) in &places {
                     script = script.replace(written, here);
                 }
-                let mut wallet = cluster.wallet().await?;
-                let forced = wallet.next_transfer()?;
                 let mut variables = variables.clone();
-                variables.insert("RAW_TX", forced.raw.to_string());
                 if script.contains("Deploy.s.sol") {
                     variables.insert("ANDE_L2_GENESIS_HASH", keccak256("genesis").to_string());
                 }
@@ -245,13 +242,6 @@ async fn every_command_of_every_document_runs_or_is_named_with_the_reason() -> R
                 let answered = said.matches("\"result\":").count();
                 ensure!(asked == answered, "{asked} requests, {answered} answers:\n{said}");
                 cluster.say(&format!("{} commands of {document} run", commands.len()));
-                if script.contains("$RAW_TX") {
-                    let rpc = cluster.rpc(0)?;
-                    wait_until("the forced transaction is in a block", LIMIT, async || {
-                        Ok(rpc.transaction_height(forced.hash).await?)
-                    })
-                    .await?;
-                }
             }
             Ok(())
         })

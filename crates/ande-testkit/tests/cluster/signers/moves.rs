@@ -8,14 +8,14 @@ use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::{LIMIT, PAGE, Signer, ande, configure, free_address, wait_role, wait_vote};
-use crate::documents::{fenced, path, read, run};
+use crate::{delay::{censored_wallet, censoring, wait_acceptances}, documents::{fenced, path, read, run}};
 
 const MOVED: usize = 0;
 const OBSERVER: usize = 1;
 
 #[tokio::test]
 async fn a_live_validator_moves_to_a_signer_and_back_without_missing_a_window() -> Result<()> {
-    let plan = Plan { windows_per_epoch: 1_000, ..Plan::brisk() };
+    let plan = Plan { windows_per_epoch: 1_000, env: censoring(), ..Plan::brisk() };
     TestCluster::start(plan).await?.observed(async |cluster| scenario(cluster).await).await
 }
 
@@ -57,6 +57,11 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     wait_vote(&chain, validator).await?;
     let doctor = ande(cluster, MOVED, "doctor --min-free 0").await?;
     ensure!(!doctor.contains("[signer"), "{doctor}");
+
+    // The receipts of all validators include the one that the remote signer signs.
+    let pending = censored_wallet(cluster).await?.next_transfer()?;
+    cluster.submit(chain.rpc(), &pending).await?;
+    wait_acceptances(chain.rpc(), pending.hash, cluster.size()).await?;
 
     let poster = ande_keys::read_validator_key(&dir.join("poster.key"))?.address();
     ensure!(l1.get_balance(validator).await? < parse_ether("0.01")?);

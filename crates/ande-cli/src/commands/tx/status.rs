@@ -1,11 +1,11 @@
-//! `ande tx`: shows the status of a transaction.
+//! `ande tx HASH`: shows the status of a transaction.
 
 use std::{fmt::Write as _, time::Duration};
 
 use alloy::primitives::B256;
 use ande_devnet::parse_duration;
 use clap::Args;
-use eyre::{Context as _, Result, bail, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use reqwest::StatusCode;
 use serde_json::Value;
 use url::Url;
@@ -13,12 +13,10 @@ use url::Url;
 use crate::output::{Output, plain};
 
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  \
-    ande tx 0x5c50... --node http://127.0.0.1:8545\n  \
-    ande tx 0x5c50... --json")]
-pub(crate) struct TxArgs {
+pub(super) struct StatusArgs {
     /// Transaction hash
-    hash: B256,
+    #[arg(required = true)]
+    hash: Option<B256>,
     /// JSON-RPC endpoint of a node
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
     node: Url,
@@ -27,16 +25,17 @@ pub(crate) struct TxArgs {
     timeout: Duration,
 }
 
-impl TxArgs {
-    pub(crate) async fn run(self, output: Output) -> Result<()> {
+impl StatusArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let hash = self.hash.wrap_err("pass a transaction hash")?;
         let client = ande_http_client::within([&self.node], self.timeout).build()?;
-        let url = self.node.join(&format!("/tx/{}", self.hash))?;
+        let url = self.node.join(&format!("/tx/{hash}"))?;
         let answer = client.get(url).send().await;
         let answer =
             answer.wrap_err_with(|| format!("the node at {} does not respond", self.node))?;
         let status = answer.status();
         if status == StatusCode::NOT_FOUND {
-            bail!("the node at {} does not know the transaction {}", self.node, self.hash);
+            bail!("the node at {} does not know the transaction {hash}", self.node);
         }
         ensure!(status.is_success(), "the node at {} returned HTTP {status}", self.node);
         let found: Value = answer.json().await.wrap_err("the response is not JSON")?;

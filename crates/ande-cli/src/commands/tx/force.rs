@@ -1,0 +1,197 @@
+//! `ande tx force`: queues a transaction on L1, at the sponsor's or the user's expense.
+
+use std::{
+    path::{Path, PathBuf},
+    time::Instant,
+};
+
+use alloy::primitives::{B256, Bytes, U256, keccak256};
+use ande_contracts::{
+    AndeSequencerCoordinator::{self, ForcedEnqueued},
+    AndeSponsor,
+};
+use ande_primitives::MAX_FORCED_BYTES;
+use clap::Args;
+use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+use url::Url;
+
+use super::{
+    files,
+    l1::{L1, L1Args},
+    sources::Source,
+    transaction::{self, Named, Signed},
+    verify::rejection,
+};
+use crate::{
+    amount::{format_tokens, parse_tokens},
+    commands::bridge::{Payer, poll_again},
+    output::{BadNews, Output, note, plain},
+    send::{Call, SendMode, Step, describe, refused},
+};
+
+/// The default payment exceeds the current fee by this part (1 / n), which covers about six
+/// transactions that reach the queue first.
+const FEE_MARGIN_DIVISOR: u64 = 10;
+
+#[derive(Debug, Args)]
+#[command(group(clap::ArgGroup::new("subject").required(true)))]
+pub(super) struct ForceArgs {
+    #[arg(help = transaction::HELP, group = "subject")]
+    transaction: Option<Named>,
+    /// The file of `ande tx prove`, for which the sponsor pays the queue's fee
+    #[arg(long, value_name = "FILE", group = "subject")]
+    proof: Option<PathBuf>,
+    /// Amount to pay the queue without a proof. The queue refunds nothing [default: its current fee
+    /// plus 10 %]
+    #[arg(long, value_name = "ETHER", value_parser = parse_tokens, conflicts_with = "proof")]
+    fee: Option<U256>,
+    /// Wait until a block has the transaction; exit with code 3 if the block skips it
+    #[arg(long, conflicts_with = "unsent")]
+    wait: bool,
+    /// JSON-RPC endpoint of a node, for --wait and to look up a hash
+    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
+    node: Url,
+    #[command(flatten)]
+    payer: Payer,
+    #[command(flatten)]
+    mode: SendMode,
+    #[command(flatten)]
+    l1: L1Args,
+}
+
+/// The result of the command.
+#[derive(Serialize)]
+struct Forced {
+    steps: Vec<Step>,
+    transaction: B256,
+    sponsored: bool,
+    /// The index in the forced queue.
+    index: Option<u64>,
+    outcome: Option<Outcome>,
+}
+
+/// The used members of the result of `ande_forcedTransaction`.
+#[derive(Deserialize, Serialize)]
+#[serde(rename_all(deserialize = "camelCase"))]
+struct Outcome {
+    tx_hash: B256,
+    block_number: Option<u64>,
+    /// Why the block skipped the transaction.
+    reason: Option<String>,
+}
+
+impl ForceArgs {
+    pub(super) async fn run(self, output: Output) -> Result<()> {
+        let sender = self.mode.sender(|| self.payer.key())?;
+        let (l1, raw, call) = match (&self.proof, &self.transaction) {
+            (Some(file), _) => self.sponsored(file).await?,
+            (None, named) => self.paid(named.clone().wrap_err("pass a transaction")?).await?,
+        };
+        if sender.sends() {
+            note("sending the transaction to the forced queue on L1");
+        }
+        let receipt = sender.send(&l1.deployment.url, call).await?;
+        let index = receipt.and_then(|it| it.decoded_log::<ForcedEnqueued>()).map(|it| it.index);
+        let (transaction, sponsored) = (keccak256(&raw), self.proof.is_some());
+        let outcome = match index.filter(|_| self.wait) {
+            Some(index) => Some(self.wait_for_block(index, transaction).await?),
+            None => None,
+        };
+        let is_skipped = outcome.as_ref().is_some_and(|it| it.reason.is_some());
+        let forced = Forced { steps: sender.finish().await?, transaction, sponsored, index, outcome };
+        output.show(&forced, text)?;
+        if is_skipped { Err(BadNews.into()) } else { Ok(()) }
+    }
+
+    /// Checks a proof and the pot, and returns the call of the sponsor.
+    async fn sponsored(&self, file: &Path) -> Result<(L1, Bytes, Call)> {
+        let proof = files::read_proof(file)?;
+        let sponsor = self.l1.open_sponsor().await?;
+        let delay = sponsor.verify(&proof).await?.map_err(|error| eyre!(rejection(error)))?;
+        ensure!(
+            !sponsor.has_paid(&delay).await?,
+            "the sponsor has already paid for nonce {} of {}; see `ande tx {}`",
+            delay.nonce,
+            delay.sender,
+            delay.transaction
+        );
+        check_size(&proof.transaction)?;
+        let surcharge = sponsor.contract.maxSurcharge().call().await.map_err(refused)?;
+        if !surcharge.is_zero() {
+            note(&format!(
+                "the call carries {} ETH for a surcharge that applies only when L1 gas is very \
+                 cheap; the sponsor returns the rest",
+                format_tokens(surcharge)
+            ));
+        }
+        let raw = proof.transaction.clone();
+        let call = AndeSponsor::forceCall { proof: proof.into() };
+        Ok((sponsor.l1, raw, Call::new(*sponsor.contract.address(), &call).value(surcharge)))
+    }
+
+    /// Checks a transaction, and returns the call of the coordinator.
+    async fn paid(&self, named: Named) -> Result<(L1, Bytes, Call)> {
+        let l1 = self.l1.open().await?;
+        let raw = match named {
+            Named::Raw(raw) => raw,
+            Named::Hash(hash) => Source::new(&self.node)?.transaction(hash).await?.wrap_err_with(
+                || format!("{} does not have {hash}; pass the signed transaction instead", self.node),
+            )?,
+        };
+        check_size(&raw)?;
+        let Signed { raw, .. } = Signed::decode(raw, l1.domain.l2_chain_id())?;
+        let consensus = &l1.deployment.consensus;
+        let address = consensus.coordinator().call().await.map_err(refused)?;
+        let coordinator = AndeSequencerCoordinator::new(address, consensus.provider());
+        let fee = coordinator.forcedState().call().await.map_err(refused)?.fee;
+        let paid = self.fee.unwrap_or(fee + fee / U256::from(FEE_MARGIN_DIVISOR));
+        ensure!(paid >= fee, "the queue's fee is {} ETH; raise --fee", format_tokens(fee));
+        note(&format!("you pay the queue {} ETH, in addition to the gas", format_tokens(paid)));
+        let call = AndeSequencerCoordinator::enqueueForcedCall { rawTx: raw.clone() };
+        Ok((l1, raw, Call::new(address, &call).value(paid)))
+    }
+
+    async fn wait_for_block(&self, index: u64, hash: B256) -> Result<Outcome> {
+        note(&format!("queued as forced transaction {index}; waiting for L1 finality and a block"));
+        let (node, since) = (Source::new(&self.node)?, Instant::now());
+        loop {
+            let poll = async || node.call("ande_forcedTransaction", json!([index])).await;
+            let outcome: Option<Outcome> = poll_again(since, poll).await.wrap_err_with(|| {
+                format!("the transaction is queued, so do not force it again; run `ande tx {hash}`")
+            })?;
+            if let Some(outcome) = outcome.filter(|it| it.block_number.is_some()) {
+                ensure!(
+                    outcome.tx_hash == hash,
+                    "forced transaction {index} is another one on this node, so --node serves \
+                     another chain or L1 had a reorg; run `ande tx {hash}`"
+                );
+                return Ok(outcome);
+            }
+        }
+    }
+}
+
+fn check_size(raw: &Bytes) -> Result<()> {
+    ensure!(
+        raw.len() <= MAX_FORCED_BYTES,
+        "the transaction has {} bytes, and the forced queue takes at most {MAX_FORCED_BYTES}",
+        raw.len()
+    );
+    Ok(())
+}
+
+fn text(forced: &Forced) -> String {
+    let Forced { steps, transaction, sponsored, index, outcome } = forced;
+    let Some(index) = index else { return describe(steps) };
+    let state = match outcome {
+        Some(Outcome { block_number: Some(block), reason: Some(reason), .. }) => {
+            format!("skipped by block {block}: {}", plain(reason))
+        }
+        Some(Outcome { block_number: Some(block), .. }) => format!("included in block {block}"),
+        _ => format!("queued; track it with: ande tx {transaction}"),
+    };
+    let payer = if *sponsored { "the sponsor" } else { "you" };
+    format!("{}forced transaction {index}, whose fee {payer} paid: {state}\n", describe(steps))
+}

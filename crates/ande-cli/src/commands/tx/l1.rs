@@ -1,0 +1,132 @@
+//! Reads from L1 everything that receipts and proofs are verified against.
+
+use alloy::{
+    eips::BlockId,
+    primitives::Address,
+    providers::{DynProvider, Provider as _},
+};
+use ande_contracts::{AndeSponsor::AndeSponsorInstance, committee, quorum_fraction};
+use ande_delay::{ChainFacts, Delay, DelayProof, ProofError, Terms};
+use ande_primitives::{Committee, Domain, Epoch, Era};
+use clap::Args;
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
+
+use crate::{
+    address::parse_address,
+    deployment::{ChainArgs, Deployment, provider},
+    send::refused,
+};
+
+/// Selects a chain and its sponsor contract.
+#[derive(Debug, Args)]
+pub(super) struct L1Args {
+    #[command(flatten)]
+    chain: ChainArgs,
+    /// Address of the AndeSponsor contract on L1, which also identifies the chain [default: that of
+    /// --network]
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
+    sponsor: Option<Address>,
+}
+
+/// A chain's consensus contract.
+pub(super) struct L1 {
+    pub(super) deployment: Deployment,
+    pub(super) domain: Domain,
+}
+
+/// A chain's sponsor contract.
+pub(super) struct Sponsor {
+    pub(super) l1: L1,
+    pub(super) contract: AndeSponsorInstance<DynProvider>,
+    pub(super) terms: Terms,
+}
+
+impl L1Args {
+    /// Connects to the consensus contract.
+    pub(super) async fn open(&self) -> Result<L1> {
+        let deployment = match self.sponsor {
+            Some(sponsor) if !self.chain.names_contract() => {
+                let l1 = provider(&self.chain.l1_url(None)?)?;
+                let consensus = consensus_of(&AndeSponsorInstance::new(sponsor, l1)).await?;
+                self.chain.with_consensus(consensus).open().await?
+            }
+            _ => self.chain.open().await?,
+        };
+        Ok(L1 { domain: deployment.domain().await?, deployment })
+    }
+
+    /// Connects to the consensus contract and its sponsor.
+    pub(super) async fn open_sponsor(&self) -> Result<Sponsor> {
+        let address = self.sponsor.or(self.chain.sponsor()?).wrap_err(
+            "no sponsor contract: pass --sponsor, or a --network file that names one. On a chain \
+             without a sponsor, pay the fee yourself with `ande tx force TRANSACTION`",
+        )?;
+        let l1 = self.open().await?;
+        let consensus = &l1.deployment.consensus;
+        let contract = AndeSponsorInstance::new(address, consensus.provider().clone());
+        ensure!(
+            consensus_of(&contract).await? == *consensus.address(),
+            "the sponsor {address} belongs to another chain; check --sponsor"
+        );
+        let terms = contract.terms().call().await.map_err(refused)?;
+        let terms =
+            Terms { delay: terms.delay, delay_blocks: terms.delayBlocks, max_age: terms.maxAge };
+        Ok(Sponsor { l1, contract, terms })
+    }
+}
+
+async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<Address> {
+    sponsor.consensus().call().await.wrap_err_with(|| {
+        format!("cannot read AndeSponsor at {}; check --sponsor and --l1-rpc", sponsor.address())
+    })
+}
+
+impl L1 {
+    /// Returns the current era and validator set.
+    pub(super) async fn current_set(&self) -> Result<(Era, Committee)> {
+        let consensus = &self.deployment.consensus;
+        let epoch = consensus.currentEpoch().call().await.map_err(refused)?;
+        let members = consensus.getValidatorSet(epoch).call().await.map_err(refused)?;
+        Ok((Era(consensus.era().call().await.map_err(refused)?), committee(&members)?))
+    }
+}
+
+impl Sponsor {
+    /// Reads the facts for a proof whose block is in `epoch`, all at the latest L1 block.
+    pub(super) async fn facts(&self, Epoch(epoch): Epoch) -> Result<ChainFacts> {
+        let consensus = &self.l1.deployment.consensus;
+        let latest = consensus.provider().get_block(BlockId::latest()).await?;
+        let latest = latest.wrap_err("the L1 endpoint returned no latest block")?.header;
+        let at = BlockId::hash(latest.hash);
+        let set = consensus.quorumContext(epoch).block(at).call().await.map_err(refused)?;
+        let members = consensus.getValidatorSet(epoch).block(at).call().await.map_err(refused)?;
+        Ok(ChainFacts {
+            l1_chain_id: consensus.provider().get_chain_id().await?,
+            consensus: *consensus.address(),
+            l2_chain_id: self.l1.domain.l2_chain_id(),
+            era: Era(set.era),
+            committee: committee(&members)?,
+            quorum: quorum_fraction(set.quorumNum, set.quorumDen)?,
+            epoch_closed_at: consensus.epochClosedAt(epoch).block(at).call().await?,
+            now: latest.timestamp,
+            terms: self.terms,
+        })
+    }
+
+    /// Verifies a proof locally. The outer error means that L1 cannot be read.
+    pub(super) async fn verify(&self, proof: &DelayProof) -> Result<Result<Delay, ProofError>> {
+        let (l1_chain_id, consensus) = (proof.l1_chain_id, proof.consensus);
+        // This chain may not have the epoch of another chain's proof.
+        if Domain::new(l1_chain_id, consensus, self.l1.domain.l2_chain_id()) != self.l1.domain {
+            return Ok(Err(ProofError::OtherChain { l1_chain_id, consensus }));
+        }
+        let Ok(block) = proof.block() else { return Ok(Err(ProofError::BadBlock)) };
+        let facts = self.facts(block.epoch).await;
+        Ok(proof.verify(&facts.wrap_err("cannot read the validator set of the proof's block")?))
+    }
+
+    /// Whether the sponsor has already paid for the sender and nonce of a proof.
+    pub(super) async fn has_paid(&self, delay: &Delay) -> Result<bool> {
+        self.contract.isSponsored(delay.sender, delay.nonce).call().await.map_err(refused)
+    }
+}

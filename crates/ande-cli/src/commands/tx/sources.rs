@@ -1,0 +1,117 @@
+//! The untrusted nodes that supply receipts, blocks and state proofs.
+
+use std::time::Duration;
+
+use alloy::primitives::{B256, Bytes, keccak256};
+use clap::Args;
+use eyre::{ContextCompat as _, Result, eyre};
+use futures::future::join_all;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+use tokio::sync::OnceCell;
+use url::Url;
+
+use super::{
+    l1::L1,
+    transaction::{Named, Signed},
+};
+use crate::{
+    nodes::{ask_registered, call_node},
+    output::{note, plain},
+};
+
+/// Timeout for a node's response. A node itself waits two seconds for the other validators.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug, Args)]
+pub(super) struct SourceArgs {
+    /// JSON-RPC endpoint of a node, which need not be trusted. If it withholds something, the
+    /// command asks the validators' registered endpoints
+    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
+    node: Url,
+    /// Ask only the endpoints that the validators have registered on L1
+    #[arg(long, conflicts_with = "node")]
+    direct: bool,
+}
+
+/// A JSON-RPC endpoint.
+pub(super) struct Source {
+    http: reqwest::Client,
+    pub(super) url: String,
+}
+
+impl Source {
+    pub(super) fn new(url: &Url) -> Result<Self> {
+        let http = ande_http_client::within([url], RESPONSE_TIMEOUT).build()?;
+        Ok(Self { http, url: url.to_string() })
+    }
+
+    pub(super) async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
+        let result = call_node(&self.http, &self.url, method, params).await;
+        result
+            .and_then(|result| serde_json::from_value(result).map_err(|it| plain(&it.to_string())))
+            .map_err(|reason| eyre!("{method} on {} failed: {reason}", self.url))
+    }
+
+    /// Returns the bytes of a transaction, if the node has it.
+    pub(super) async fn transaction(&self, hash: B256) -> Result<Option<Bytes>> {
+        let raw: Option<Bytes> = self.call("eth_getRawTransactionByHash", json!([hash])).await?;
+        Ok(raw.filter(|raw| keccak256(raw) == hash))
+    }
+}
+
+/// The user's node, and the validators, which are contacted only when they are needed.
+pub(super) struct Sources<'a> {
+    pub(super) l1: &'a L1,
+    /// `None` with `--direct`.
+    pub(super) node: Option<Source>,
+    validators: OnceCell<Vec<Source>>,
+}
+
+impl<'a> Sources<'a> {
+    pub(super) fn new(args: &SourceArgs, l1: &'a L1) -> Result<Self> {
+        let node = (!args.direct).then(|| Source::new(&args.node)).transpose()?;
+        Ok(Self { l1, node, validators: OnceCell::new() })
+    }
+
+    /// Returns the registered endpoints that the endpoint policy allows and that respond.
+    pub(super) async fn validators(&self) -> Result<&[Source]> {
+        let find = async || {
+            note("asking the validators' registered endpoints");
+            let mut reachable = Vec::new();
+            for asked in ask_registered(&self.l1.deployment, RESPONSE_TIMEOUT).await? {
+                match asked.answer {
+                    Ok(_) => {
+                        reachable.extend(asked.client.map(|http| Source { http, url: asked.url }));
+                    }
+                    Err(reason) => note(&format!("skipping {}: {reason}", asked.url)),
+                }
+            }
+            eyre::Ok(reachable)
+        };
+        Ok(self.validators.get_or_try_init(find).await?)
+    }
+
+    /// Decodes a transaction, which is first fetched if only its hash is given.
+    pub(super) async fn resolve(&self, named: Named) -> Result<Signed> {
+        let raw = match named {
+            Named::Raw(raw) => raw,
+            Named::Hash(hash) => self.fetch(hash).await?.wrap_err_with(|| {
+                format!("no node has the transaction {hash}; pass the signed transaction instead")
+            })?,
+        };
+        Signed::decode(raw, self.l1.domain.l2_chain_id())
+    }
+
+    async fn fetch(&self, hash: B256) -> Result<Option<Bytes>> {
+        if let Some(node) = &self.node {
+            match node.transaction(hash).await {
+                Ok(None) => {}
+                Ok(found) => return Ok(found),
+                Err(error) => note(&error.to_string()),
+            }
+        }
+        let found = join_all(self.validators().await?.iter().map(|it| it.transaction(hash))).await;
+        Ok(found.into_iter().find_map(|found| found.ok().flatten()))
+    }
+}
