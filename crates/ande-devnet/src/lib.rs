@@ -32,7 +32,7 @@
 //! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
 //! | `node`, `anvil`, `haproxy`, `process`, `tools` | child processes and their binaries |
 //! | `node_config`, `genesis`, `fees`, `keys`, `ports`, `deployment` | contents of a cluster's directory |
-//! | `contracts`, `bridge`, `account` | contract deployment and L1 transactions |
+//! | `contracts`, `bridge`, `sponsor`, `account` | contract deployment and L1 transactions |
 //! | `rpc`, `transaction`, `load`, `observe`, `wait` | clients of the nodes |
 
 mod account;
@@ -55,6 +55,7 @@ mod observe;
 mod ports;
 mod process;
 mod rpc;
+mod sponsor;
 mod testnet;
 mod tools;
 mod transaction;
@@ -85,6 +86,7 @@ pub use observe::Observation;
 pub use ports::{NodePorts, Ports, is_loopback};
 pub use process::{Launch, OnOrphan, Process};
 pub use rpc::{BlockTag, EthBlock, Hex, Rpc, RpcError};
+pub use sponsor::local_sponsor;
 pub use testnet::{
     ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetAttester, TestnetContracts,
     TestnetOptions, TestnetValidator, init_testnet, launch_testnet,

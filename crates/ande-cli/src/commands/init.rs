@@ -181,10 +181,11 @@ impl InitCommand {
                         )
                     });
                     format!(
-                        "token        {}\nconsensus    {}\ncoordinator  {}\n{}",
+                        "token        {}\nconsensus    {}\ncoordinator  {}\nsponsor      {}\n{}",
                         it.token,
                         it.consensus,
                         it.coordinator,
+                        it.sponsor,
                         bridge.unwrap_or_default()
                     )
                 })

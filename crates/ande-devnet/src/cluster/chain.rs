@@ -17,6 +17,7 @@ use crate::{
     genesis::{Executor, add_accounts, edit_genesis, write_genesis_of},
     node::Node,
     ports::Ports,
+    sponsor::ensure_sponsor,
 };
 
 /// Makes the genesis and, where the chain settles, the L1 with contracts and validators.
@@ -108,6 +109,7 @@ async fn settle(
     let contracts = deploy(&bank, &plan).await?;
     let committee = attesters.iter().map(|it| (it.address(), it.rpc_url())).collect();
     deploy_bridge(&config.dir, &bank, contracts.consensus, committee).await?;
+    ensure_sponsor(&url, contracts.consensus).await?;
     for ((node, tokens), validator) in
         nodes.iter().zip(&config.stakes).zip(&mut deployment.validators)
     {
@@ -129,7 +131,7 @@ async fn settle(
     Ok(())
 }
 
-/// Starts the L1 of an earlier run again, where there is one.
+/// Starts the L1 of an earlier run again, where there is one, and adds the sponsor if it has none.
 ///
 /// # Errors
 /// When its state is lost or older than the chain.
@@ -153,7 +155,7 @@ pub(super) async fn continue_chain(
             dir.display()
         )
     })?;
-    Ok(())
+    ensure_sponsor(&anvil.url(), stored.consensus).await
 }
 
 fn shown(is_there: bool) -> String {

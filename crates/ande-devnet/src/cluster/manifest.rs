@@ -11,7 +11,7 @@ use eyre::Result;
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
-use crate::{bridge::BridgeContracts, deployment::write_json};
+use crate::{bridge::BridgeContracts, deployment::write_json, sponsor::local_sponsor};
 
 const MANIFEST_FILE: &str = "devnet.json";
 
@@ -68,6 +68,8 @@ pub(super) struct ManifestSettlement {
     pub(super) consensus: Address,
     /// `AndeSequencerCoordinator`.
     pub(super) coordinator: Address,
+    /// `AndeSponsor`.
+    pub(super) sponsor: Address,
 }
 
 /// One node of a healthy cluster.
@@ -120,6 +122,7 @@ impl Cluster {
     /// # Errors
     /// When it cannot be written.
     pub fn write_manifest(&self) -> Result<PathBuf> {
+        let sponsor = local_sponsor()?;
         let manifest = Manifest {
             mode: self.config.mode,
             settlement: self.config.settles.then(|| ManifestSettlement {
@@ -128,6 +131,7 @@ impl Cluster {
                 token: self.deployment.token,
                 consensus: self.deployment.consensus,
                 coordinator: self.deployment.coordinator,
+                sponsor,
             }),
             bridge: BridgeContracts::of(&self.config.dir)?,
             l2_chain_id: self.deployment.l2_chain_id,

@@ -15,6 +15,7 @@ use crate::{
     bridge::{BridgeContracts, deploy_bridge},
     contracts::{Contracts, DeployPlan, STEPS, deploy, existing, fund, register},
     keys::NodeKeys,
+    sponsor::{ensure_sponsor, local_sponsor},
 };
 
 /// Addresses of the deployed contracts.
@@ -26,6 +27,8 @@ pub struct TestnetContracts {
     pub consensus: Address,
     /// `AndeSequencerCoordinator`.
     pub coordinator: Address,
+    /// `AndeSponsor`.
+    pub sponsor: Address,
     /// Bridge and rewards, where the genesis has the gate.
     #[serde(flatten)]
     pub bridge: Option<BridgeContracts>,
@@ -64,10 +67,12 @@ pub async fn launch_testnet(
         back?;
         contracts
     };
+    ensure_sponsor(l1_url, contracts.consensus).await?;
     Ok(TestnetContracts {
         token: contracts.token,
         consensus: contracts.consensus,
         coordinator: contracts.coordinator,
+        sponsor: local_sponsor()?,
         bridge: BridgeContracts::of(dir)?,
         was_there,
     })

@@ -3,10 +3,10 @@
 use std::{os::unix::fs::MetadataExt as _, path::PathBuf, time::Duration};
 
 use alloy::providers::Provider as _;
-use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeTokenFactory};
+use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSponsor, AndeTokenFactory};
 use ande_devnet::{
     Account, Anvil, DeployPlan, Mode, NodeKeys, OnOrphan, Owner, Ports, Rpc, TestnetOptions,
-    deploy, fund, init_testnet, launch_testnet, register, wait_until,
+    deploy, fund, init_testnet, launch_testnet, register, wait_until, wei,
 };
 use eyre::Result;
 
@@ -134,6 +134,10 @@ async fn an_interrupted_launch_of_a_testnet_goes_on_and_a_second_one_does_nothin
     assert_eq!(committee.keys, Vec::from_iter(testnet.attesters.iter().map(|it| it.address)));
     assert_eq!(committee.endpoints[2], "http://attester-3:8545");
     assert_eq!(committee.threshold.to::<u8>(), 2);
+
+    let sponsor = AndeSponsor::new(done.sponsor, bank.provider());
+    assert_eq!(sponsor.consensus().call().await?, done.consensus);
+    assert_eq!(sponsor.available().call().await?, wei(1));
 
     let sent = bank.nonce().await?;
     let again = launch_testnet(&dir.join("files"), &anvil.url(), &say).await?;

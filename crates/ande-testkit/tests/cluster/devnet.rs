@@ -139,7 +139,8 @@ async fn fees_are_on(network: &Devnet, node: &Rpc) -> Result<()> {
     let block: Value = node.call("eth_getBlockByNumber", json!(["latest", false])).await?;
     ensure!(block["gasLimit"] == format!("{REACHABLE_GAS_LIMIT:#x}"), "{block}");
     let l1 = Rpc::new(network.manifest["l1_rpc"].as_str().wrap_err("no L1")?, BUSY)?;
-    for (chain, address) in [(node, &block["miner"]), (&l1, &network.manifest["surplus"])] {
+    let (surplus, sponsor) = (&network.manifest["surplus"], &network.manifest["sponsor"]);
+    for (chain, address) in [(node, &block["miner"]), (&l1, surplus), (&l1, sponsor)] {
         let code: String = chain.call("eth_getCode", json!([address, "latest"])).await?;
         ensure!(code != "0x", "{address} has no code");
     }

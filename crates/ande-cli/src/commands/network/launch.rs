@@ -59,6 +59,7 @@ impl Launch {
                 "AndeExit" => "exit",
                 "AndeTokenFactory" => "token_factory",
                 "AndeSurplus" => "surplus",
+                "AndeSponsor" => "sponsor",
                 "AndePoolFactory" => "pool_factory",
                 _ => return None,
             };

@@ -26,6 +26,7 @@ mod plan;
 mod rehearsal;
 mod source;
 mod spec;
+mod sponsor;
 mod steps;
 mod trust;
 mod verify;

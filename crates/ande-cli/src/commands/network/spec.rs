@@ -2,7 +2,7 @@
 
 use alloy::primitives::{Address, U256};
 use ande_config::{NetworkSettings, RawData};
-use ande_contracts::AndeBridge::Committee;
+use ande_contracts::{AndeBridge::Committee, AndeSponsor::SponsorTerms};
 use ande_devnet::wei;
 use ande_fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
 use ande_l1::Finality;
@@ -12,7 +12,7 @@ use eyre::Result;
 use serde_json::{Map, Value, json};
 use url::Url;
 
-use super::{import, source::Source, steps::Addresses};
+use super::{import, source::Source, sponsor, steps::Addresses};
 
 pub(super) const HOUR: u64 = 3_600;
 pub(super) const DAY: u64 = 24 * HOUR;
@@ -48,6 +48,7 @@ pub(super) struct Spec {
     pub(super) bridge: Option<Bridge>,
     /// The parameters of the genesis file's `config.fees`.
     pub(super) fees: Map<String, Value>,
+    pub(super) sponsor: SponsorTerms,
 }
 
 /// `[owner]`
@@ -112,6 +113,7 @@ impl Spec {
             bridge: imported.is_none().then(|| Bridge::read(source, &mut roles)),
             imported,
             fees: fees(source),
+            sponsor: sponsor::terms(source),
             validators,
         };
         let given = |key| source.item(key).and_then(toml_edit::Item::as_integer);

@@ -6,7 +6,8 @@ use alloy::{
 };
 use ande_contracts::{
     AndeBridge, AndeConsensus, AndeConsensus::ConsensusConfig, AndeExit, AndeForks,
-    AndePoolFactory, AndeRewards, AndeSequencerCoordinator, AndeSurplus, AndeTokenFactory,
+    AndePoolFactory, AndeRewards, AndeSequencerCoordinator, AndeSponsor, AndeSurplus,
+    AndeTokenFactory,
 };
 use ande_devnet::CREATE2_FACTORY;
 use eyre::Result;
@@ -33,6 +34,7 @@ pub(super) struct Addresses {
     pub(super) rewards: Address,
     pub(super) surplus: Address,
     pub(super) forks: Address,
+    pub(super) sponsor: Address,
 }
 
 impl Addresses {
@@ -54,6 +56,7 @@ impl Addresses {
             rewards: at(after_bridge),
             surplus: at(after_bridge + 1),
             forks: at(after_bridge + 2),
+            sponsor: at(after_bridge + 3),
         }
     }
 }
@@ -200,6 +203,12 @@ pub(super) fn after_consensus(
             at.forks,
             &AndeForks::BYTECODE,
             (at.consensus, spec.owner.fork_notice).abi_encode_params(),
+        ),
+        Step::create(
+            "AndeSponsor",
+            at.sponsor,
+            &AndeSponsor::BYTECODE,
+            (at.consensus, spec.sponsor.clone()).abi_encode_params(),
         ),
         Step::create_shared("AndePoolFactory", &AndePoolFactory::BYTECODE, Vec::new()),
         Step::set_up("set the guardian, allow the validators, end the set-up", at, open, true),

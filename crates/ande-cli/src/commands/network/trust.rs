@@ -113,6 +113,12 @@ fn of_every_network(spec: &Spec) -> Vec<String> {
             .to_owned(),
     });
     statements.push(format!(
+        "Sponsor: once somebody funds it, it pays up to {} ether a day to force transactions that \
+         have waited for {}. The owner can take its ether out.",
+        format_tokens(spec.sponsor.dailyLimit.to()),
+        duration(spec.sponsor.delay.into())
+    ));
+    statements.push(format!(
         "Deployer: {} has no power after its last transaction, which `ande network verify` checks.",
         spec.deployer
     ));

@@ -26,7 +26,7 @@ const GUARDIAN: Address = Address::repeat_byte(0x52);
 const TREASURY: Address = Address::repeat_byte(0x53);
 const ATTESTER: Address = Address::repeat_byte(0x54);
 /// The transactions of a network with a new token.
-const STEPS: u64 = 16;
+const STEPS: u64 = 17;
 
 /// Returns one more validator than the contract's profile needs for a launch.
 fn validators() -> [Address; 5] {

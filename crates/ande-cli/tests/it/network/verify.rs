@@ -8,7 +8,7 @@ use alloy::{
     sol,
     sol_types::SolCall as _,
 };
-use ande_contracts::{AndeBridge, AndeConsensus, AndeToken};
+use ande_contracts::{AndeBridge, AndeConsensus, AndeSponsor, AndeToken};
 use ande_devnet::{repository_root, wei};
 use ande_execution::EvmGenesis;
 use serde_json::{Value, json};
@@ -39,7 +39,7 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     let (user, network) = (team.copy(&PUBLIC_FILES), team.network());
     let at = |name: &str| address(&network["contracts"][name]);
     let used = team.json(&["plan", "--l1-rpc", &l1.url()]);
-    for (planned, used) in (0..16).map(|it| (&plan["transactions"][it], &used["transactions"][it]))
+    for (planned, used) in (0..17).map(|it| (&plan["transactions"][it], &used["transactions"][it]))
     {
         assert_eq!((&planned["gas"], &used["status"]), (&used["gas"], &json!("done")), "{planned}");
     }
@@ -51,6 +51,11 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     assert_eq!(genesis.fork_contract(), Some(at("forks")));
     assert_eq!(genesis.fees().at(0).unwrap().surplus_to, at("surplus"));
     assert_eq!(genesis.uncovered(), U256::ZERO);
+    let sponsor = AndeSponsor::new(at("sponsor"), &l1.provider);
+    let terms = sponsor.terms().call().await.unwrap();
+    assert_eq!(sponsor.consensus().call().await.unwrap(), at("consensus"));
+    assert_eq!((terms.delay, terms.minCostBps), (300, 5_000));
+    assert_eq!((terms.maxFee.to(), terms.dailyLimit.to()), (2 * 10u64.pow(14), 10u64.pow(16)));
     for owner in validators() {
         assert!(!consensus.launched().call().await.unwrap());
         let approve = AndeToken::approveCall::new((at("consensus"), wei(1_000)));
@@ -68,6 +73,7 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     let changed = user.copy(&PUBLIC_FILES);
     changed.set("bridge.withdrawal_delay_seconds", "604800");
     changed.set("validators.min_stake", "500");
+    changed.set("sponsor.daily_limit_ether", "1");
     let mut forged = network.clone();
     forged["genesis"]["alloc"][TREASURY.to_string()] = json!({ "balance": "0x1" });
     forged["genesis"]["config"]["fees"][0]["surplusTo"] = json!(TREASURY);
@@ -75,6 +81,7 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     fs::write(changed.path("network.json"), forged.to_string()).unwrap();
     let expected = [
         &format!("AndeBridge at {} has other code", at("bridge")),
+        &format!("AndeSponsor at {} has other code", at("sponsor")),
         "transaction 10 (deploy AndeBridge",
         "the parameter minStake is 1000000000000000000000, expected 500000000000000000000",
         &format!("network.json: genesis.alloc.{TREASURY} is"),
@@ -127,7 +134,7 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
         let raw = honest.rpc("eth_getRawTransactionByHash", json!([signed["hash"]])).await;
         l1.rpc("eth_sendRawTransactionSync", json!([raw])).await;
     }
-    let unfinished = ["only 15 of 16", "can still act as the owner without delay"];
+    let unfinished = ["only 16 of 17", "can still act as the owner without delay"];
     assert_contains(&differences(&team, &l1), &unfinished);
 
     let contracts = &team.network()["contracts"];
@@ -139,7 +146,7 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
     let input: Bytes = last["input"].as_str().unwrap().parse().unwrap();
     l1.send(team.deployer, timelock, input.into()).await;
     let found = differences(&team, &l1);
-    assert_contains(&found, &["transaction 16 (set the guardian"]);
+    assert_contains(&found, &["transaction 17 (set the guardian"]);
     assert_eq!(found.matches("differs: ").count(), 1, "{found}");
 }
 

@@ -53,6 +53,9 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("bridge.threshold", "1"),
         ("bridge.withdrawal_delay_seconds", "604801"),
         ("batches.data", "'ipfs'"),
+        ("sponsor.delay_seconds", "59"),
+        ("sponsor.max_fee_ether", "'0.00009'"),
+        ("sponsor.daily_limit_ether", "'0.00008'"),
         ("fees.minFee", "0"),
         ("fees.surplusTo", &json!(one).to_string()),
     ] {
@@ -77,6 +80,9 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("threshold", "bridge.threshold must be a whole number from 2 to 2"),
         ("withdrawal_delay", "bridge.withdrawal_delay_seconds must be a whole number from 1 to"),
         ("data", "batches.data must be \"auto\""),
+        ("delay_seconds", "sponsor.delay_seconds must be a whole number from 60 to 3600"),
+        ("max_fee_ether", "sponsor.max_fee_ether must be at least 0.0001"),
+        ("daily_limit_ether", "sponsor.daily_limit_ether must be from sponsor.max_fee_ether"),
         ("minFee", "fees.minFee is invalid"),
         ("surplusTo", "fees.surplusTo is unknown"),
     ];
