@@ -109,7 +109,7 @@ impl ChainArgs {
 
     /// Returns the sponsor contract that the network file names.
     pub(crate) fn sponsor(&self) -> Result<Option<Address>> {
-        Ok(self.network()?.and_then(|network| network.contracts.sponsor))
+        Ok(self.network()?.and_then(|network| network.contracts.others.get("sponsor").copied()))
     }
 
     /// Returns the genesis of the network file, or else that of the configuration of an EVM chain.

@@ -92,7 +92,7 @@ impl From<DelayProof> for AndeSponsor::DelayProof {
         let acceptances = proof.acceptances.iter().map(|signed| AndeSponsor::SignedAcceptance {
             height: signed.acceptance.height.0,
             timestampMs: signed.acceptance.timestamp_ms,
-            signature: signed.signature.as_bytes().into(),
+            signature: signed.signature.as_bytes().to_vec().into(),
         });
         Self {
             transaction: proof.transaction,
@@ -104,7 +104,7 @@ impl From<DelayProof> for AndeSponsor::DelayProof {
             header: proof.header,
             execution: proof.execution,
             round: proof.round.0,
-            votes: proof.votes.iter().map(|vote| vote.as_bytes().into()).collect(),
+            votes: proof.votes.iter().map(|vote| vote.as_bytes().to_vec().into()).collect(),
             accountProof: proof.account_proof,
         }
     }

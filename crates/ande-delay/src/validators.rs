@@ -76,7 +76,9 @@ impl Validators for HttpValidators {
             self.peers.request_acceptance(target, tx_hash).await.map_err(Into::into)
         };
         response
-            .inspect_err(|error| debug!(url = %target.url, %error, "no acceptance from a validator"))
+            .inspect_err(
+                |error| debug!(url = %target.url, %error, "no acceptance from a validator"),
+            )
             .ok()?
     }
 }

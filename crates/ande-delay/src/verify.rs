@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use alloy_trie::{Nibbles, TrieAccount, proof::{ProofVerificationError, verify_proof}};
+use alloy_trie::{
+    Nibbles, TrieAccount,
+    proof::{ProofVerificationError, verify_proof},
+};
 use ande_primitives::{
     Acceptance, Canonical as _, Certificate, Committee, Domain, Era, Header, Height,
     QuorumFraction, Vote,

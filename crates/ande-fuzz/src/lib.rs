@@ -9,6 +9,7 @@
 
 mod batches;
 mod blocks;
+mod delay;
 mod peers;
 mod sample;
 mod state;
@@ -51,6 +52,7 @@ pub const TARGETS: &[Target] = &[
     target("gossip", transactions::run_gossip, transactions::seeds_gossip),
     target("transaction", transactions::run, transactions::seeds),
     target("rpc-batch", transactions::run_rpc_batch, transactions::seeds_rpc_batch),
+    target("delay-proof", delay::run, delay::seeds),
     target("sign-guard", ande_slashing_protection::fuzzing::read_guard, || {
         vec![ande_slashing_protection::fuzzing::guard_seed()]
     }),

@@ -21,7 +21,8 @@ use crate::{
     split,
 };
 
-const PATHS: [&str; 6] = [PATH_HELLO, PATH_TRANSACTIONS, PATH_SHARE, PATH_BATCH, PATH_CHECKPOINT, PATH_ACCEPTANCE];
+const PATHS: [&str; 6] =
+    [PATH_HELLO, PATH_TRANSACTIONS, PATH_SHARE, PATH_BATCH, PATH_CHECKPOINT, PATH_ACCEPTANCE];
 
 /// The key of both the client and the server.
 static KEY: LazyLock<NodeKey> = LazyLock::new(|| NodeKey::from_seed(&[1; 32]));

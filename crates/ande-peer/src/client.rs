@@ -16,9 +16,9 @@ use url::Url;
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
-    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
-    PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, TransactionList,
-    answer_message,
+    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
+    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead,
+    TransactionList, answer_message,
     body_hash::Blake3Peers,
     content_digest, hello_digest,
     wire::{hex_header, signature_header},
@@ -241,7 +241,8 @@ impl PeerClient {
         peer: &PeerTarget,
         tx_hash: B256,
     ) -> Result<Option<SignedAcceptance>, PeerError> {
-        let body = self.post(peer, PATH_ACCEPTANCE, tx_hash.to_vec(), self.timeouts.request).await?;
+        let body =
+            self.post(peer, PATH_ACCEPTANCE, tx_hash.to_vec(), self.timeouts.request).await?;
         Ok((!body.is_empty()).then(|| SignedAcceptance::from_canonical(&body)).transpose()?)
     }
 

@@ -47,6 +47,7 @@ pub use messages::{
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,
-    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
-    PATH_TRANSACTIONS, RequestHead, answer_message, content_digest, hello_digest,
+    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
+    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, RequestHead, answer_message, content_digest,
+    hello_digest,
 };

@@ -23,9 +23,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_BLAKE3, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
-    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO,
-    PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal, RequestHead, TransactionList,
-    answer_message,
+    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH,
+    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal,
+    RequestHead, TransactionList, answer_message,
     body_budget::BodyBudget,
     body_hash::is_hash_of,
     content_digest, hello_digest,

@@ -25,7 +25,9 @@ mod typed {
 
 /// A validator's statement that a transaction is in its mempool, and that the block after `height`
 /// could include it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, RlpEncodable, RlpDecodable, Serialize, Deserialize)]
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, RlpEncodable, RlpDecodable, Serialize, Deserialize,
+)]
 #[serde(rename_all = "camelCase")]
 pub struct Acceptance {
     /// The validator's current era.

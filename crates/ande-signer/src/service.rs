@@ -93,7 +93,11 @@ impl Service {
             Call::SignedCheckpoints(batch) => {
                 Response::Checkpoints(self.guard(&request)?.signed_checkpoints(batch).await?)
             }
-            Call::CloseVotes(..) | Call::Vote(_) | Call::Checkpoint(_) | Call::Engine { .. } | Call::Statement(Statement::Acceptance(_))
+            Call::CloseVotes(..)
+            | Call::Vote(_)
+            | Call::Checkpoint(_)
+            | Call::Engine { .. }
+            | Call::Statement(Statement::Acceptance(_))
                 if !has_lease =>
             {
                 self.standby()

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use prometheus_client::registry::Registry;
 
 use crate::{
-    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily, CryptoBackendLabels,
-    DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
-    PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
-    ValidatorLabels, ValidatorStatusLabels, handles::Handle,
+    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily,
+    CryptoBackendLabels, DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram,
+    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
+    SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels, handles::Handle,
 };
 
 /// Kind of a metric.

@@ -12,8 +12,8 @@ use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
 use super::{
-    Node, VERSION, acceptances, batches::Signers, chain::ChainServices, index, listeners::Listeners,
-    peer_service::PeerService, services::Services, tx_relay,
+    Node, VERSION, acceptances, batches::Signers, chain::ChainServices, index,
+    listeners::Listeners, peer_service::PeerService, services::Services, tx_relay,
 };
 use crate::error::NodeError;
 

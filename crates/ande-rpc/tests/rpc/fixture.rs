@@ -455,6 +455,7 @@ impl Node {
         let index = Index::default();
         let services = RpcServices {
             attester: None,
+            acceptances: crate::acceptances::collector(),
             access: ande_rpc::OpsAccess::default(),
             forks: forks.subscribe(),
             finances: finances.subscribe(),

@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, missing_docs, unreachable_pub)]
 
+mod acceptances;
 mod crashes;
 mod harness;
 mod key_stores;

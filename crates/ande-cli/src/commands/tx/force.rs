@@ -5,7 +5,10 @@ use std::{
     time::Instant,
 };
 
-use alloy::primitives::{B256, Bytes, U256, keccak256};
+use alloy::{
+    primitives::{B256, Bytes, U256, keccak256},
+    providers::Provider as _,
+};
 use ande_contracts::{
     AndeSequencerCoordinator::{self, ForcedEnqueued},
     AndeSponsor,
@@ -34,6 +37,8 @@ use crate::{
 /// The default payment exceeds the current fee by this part (1 / n), which covers about six
 /// transactions that reach the queue first.
 const FEE_MARGIN_DIVISOR: u64 = 10;
+/// The approximate L1 gas that a proof adds to a call, with four validators. Larger sets take more.
+const PROOF_GAS: u64 = 280_000;
 
 #[derive(Debug, Args)]
 #[command(group(clap::ArgGroup::new("subject").required(true)))]
@@ -100,12 +105,13 @@ impl ForceArgs {
             None => None,
         };
         let is_skipped = outcome.as_ref().is_some_and(|it| it.reason.is_some());
-        let forced = Forced { steps: sender.finish().await?, transaction, sponsored, index, outcome };
+        let forced =
+            Forced { steps: sender.finish().await?, transaction, sponsored, index, outcome };
         output.show(&forced, text)?;
         if is_skipped { Err(BadNews.into()) } else { Ok(()) }
     }
 
-    /// Checks a proof and the pot, and returns the call of the sponsor.
+    /// Checks a proof, and returns the call of the sponsor.
     async fn sponsored(&self, file: &Path) -> Result<(L1, Bytes, Call)> {
         let proof = files::read_proof(file)?;
         let sponsor = self.l1.open_sponsor().await?;
@@ -118,6 +124,13 @@ impl ForceArgs {
             delay.transaction
         );
         check_size(&proof.transaction)?;
+        let gas_price = U256::from(sponsor.contract.provider().get_gas_price().await?);
+        if gas_price * U256::from(PROOF_GAS) > sponsor.l1.forced_queue().await?.1 {
+            note(
+                "at this gas price the proof's gas costs more than the queue's fee; `ande tx force \
+                 TRANSACTION` without a proof is cheaper",
+            );
+        }
         let surcharge = sponsor.contract.maxSurcharge().call().await.map_err(refused)?;
         if !surcharge.is_zero() {
             note(&format!(
@@ -136,16 +149,18 @@ impl ForceArgs {
         let l1 = self.l1.open().await?;
         let raw = match named {
             Named::Raw(raw) => raw,
-            Named::Hash(hash) => Source::new(&self.node)?.transaction(hash).await?.wrap_err_with(
-                || format!("{} does not have {hash}; pass the signed transaction instead", self.node),
-            )?,
+            Named::Hash(hash) => {
+                Source::new(&self.node)?.transaction(hash).await?.wrap_err_with(|| {
+                    format!(
+                        "{} does not have {hash}; pass the signed transaction instead",
+                        self.node
+                    )
+                })?
+            }
         };
         check_size(&raw)?;
         let Signed { raw, .. } = Signed::decode(raw, l1.domain.l2_chain_id())?;
-        let consensus = &l1.deployment.consensus;
-        let address = consensus.coordinator().call().await.map_err(refused)?;
-        let coordinator = AndeSequencerCoordinator::new(address, consensus.provider());
-        let fee = coordinator.forcedState().call().await.map_err(refused)?.fee;
+        let (address, fee) = l1.forced_queue().await?;
         let paid = self.fee.unwrap_or(fee + fee / U256::from(FEE_MARGIN_DIVISOR));
         ensure!(paid >= fee, "the queue's fee is {} ETH; raise --fee", format_tokens(fee));
         note(&format!("you pay the queue {} ETH, in addition to the gas", format_tokens(paid)));

@@ -2,10 +2,12 @@
 
 use alloy::{
     eips::BlockId,
-    primitives::Address,
+    primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_contracts::{AndeSponsor::AndeSponsorInstance, committee, quorum_fraction};
+use ande_contracts::{
+    AndeSequencerCoordinator, AndeSponsor::AndeSponsorInstance, committee, quorum_fraction,
+};
 use ande_delay::{ChainFacts, Delay, DelayProof, ProofError, Terms};
 use ande_primitives::{Committee, Domain, Epoch, Era};
 use clap::Args;
@@ -82,6 +84,14 @@ async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<Addr
 }
 
 impl L1 {
+    /// Returns the coordinator, and the current fee of its forced queue.
+    pub(super) async fn forced_queue(&self) -> Result<(Address, U256)> {
+        let consensus = &self.deployment.consensus;
+        let address = consensus.coordinator().call().await.map_err(refused)?;
+        let coordinator = AndeSequencerCoordinator::new(address, consensus.provider());
+        Ok((address, coordinator.forcedState().call().await.map_err(refused)?.fee))
+    }
+
     /// Returns the current era and validator set.
     pub(super) async fn current_set(&self) -> Result<(Era, Committee)> {
         let consensus = &self.deployment.consensus;

@@ -46,7 +46,8 @@ impl ReceiptsArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         self.out.as_deref().map(files::check_new).transpose()?;
         let l1 = self.l1.open().await?;
-        let receipts = Receipts::collect(&Sources::new(&self.sources, &l1)?, self.transaction).await?;
+        let receipts =
+            Receipts::collect(&Sources::new(&self.sources, &l1)?, self.transaction).await?;
         let file = receipts.to_file();
         if let Some(out) = self.out.filter(|_| receipts.are_enough()) {
             files::write(&out, &file)?;

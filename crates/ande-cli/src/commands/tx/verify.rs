@@ -35,7 +35,10 @@ impl VerifyArgs {
         let result = json!({ "valid": true, "delay": delay, "sponsored": is_sponsored });
         let paid = if is_sponsored { "has already paid" } else { "has not paid" };
         output.show(&result, |_| {
-            format!("{}the proof is valid, and the sponsor {paid} for this nonce\n", describe(&delay))
+            format!(
+                "{}the proof is valid, and the sponsor {paid} for this nonce\n",
+                describe(&delay)
+            )
         })
     }
 }

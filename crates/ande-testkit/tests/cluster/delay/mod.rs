@@ -39,7 +39,8 @@ pub(crate) fn censoring() -> Vec<(String, String)> {
 
 /// Funds an account on the rollup whose address begins with `0xce`.
 pub(crate) async fn censored_wallet(cluster: &TestCluster) -> Result<Wallet> {
-    let mut keys = (1..u64::MAX).flat_map(|it| PrivateKeySigner::from_bytes(&U256::from(it).into()));
+    let mut keys =
+        (1..u64::MAX).flat_map(|it| PrivateKeySigner::from_bytes(&U256::from(it).into()));
     let key = keys.find(|key| key.address()[0] == 0xce).wrap_err("no key")?;
     let bank = Account::bank(&cluster.node(0)?.rpc_url())?;
     bank.send_ether(key.address(), parse_ether("1")?).await?;
@@ -117,7 +118,8 @@ async fn scenario(cluster: &mut TestCluster) -> Result<()> {
     };
     let follower = follow(cluster, None).await?;
     cluster.wait_height(follower, cluster.height().await, LIMIT).await?;
-    let (mut user, mut wallet) = (User::new(cluster, follower).await?, censored_wallet(cluster).await?);
+    let (mut user, mut wallet) =
+        (User::new(cluster, follower).await?, censored_wallet(cluster).await?);
     let (first, second) = (wallet.next_transfer()?, wallet.next_transfer()?);
     for transaction in [&first, &second] {
         cluster.submit(&cluster.rpc(follower)?, transaction).await?;
@@ -130,7 +132,8 @@ async fn scenario(cluster: &mut TestCluster) -> Result<()> {
     }
     // Nothing listens at this node, so the command needs the registered endpoints for every step.
     let dead = format!("http://127.0.0.1:{}", ande_test_ports::reserve()?);
-    user.run(&format!("ande tx prove {} --out direct.json --node {dead} {CHAIN}", first.hash)).await?;
+    user.run(&format!("ande tx prove {} --out direct.json --node {dead} {CHAIN}", first.hash))
+        .await?;
     let proof = DelayProof::parse(&fs::read(user.dir.join("proof.json"))?)?;
     rejections::invalid_proofs(cluster, &user, &proof).await?;
     ensure!(cluster.rpc(0)?.transaction_height(first.hash).await?.is_none(), "not censored");
@@ -185,11 +188,16 @@ async fn the_sponsor_pays(cluster: &TestCluster, user: &User, force: &str) -> Re
     cluster.say(&format!("{}\n{said}", force.trim()));
     ensure!(said.contains("included in block"), "{said}");
     let hash = said.lines().find_map(|line| line.split(' ').next()?.parse().ok());
-    let receipt = l1.get_transaction_receipt(hash.wrap_err("no hash")?).await?.wrap_err("not sent")?;
+    let receipt =
+        l1.get_transaction_receipt(hash.wrap_err("no hash")?).await?.wrap_err("not sent")?;
     ensure!(receipt.decoded_log::<AndeSponsor::Sponsored>().is_some());
     let gas = U256::from(receipt.gas_used) * U256::from(receipt.effective_gas_price);
-    let paid = (before.0 - l1.get_balance(user.address).await?, before.1 - l1.get_balance(pot).await?);
-    cluster.say(&format!("the user paid {} wei (gas: {gas}), the pot {} wei (fee: {fee})", paid.0, paid.1));
+    let paid =
+        (before.0 - l1.get_balance(user.address).await?, before.1 - l1.get_balance(pot).await?);
+    cluster.say(&format!(
+        "the user paid {} wei (gas: {gas}), the pot {} wei (fee: {fee})",
+        paid.0, paid.1
+    ));
     ensure!(paid == (gas, fee) && !fee.is_zero());
     Ok(())
 }

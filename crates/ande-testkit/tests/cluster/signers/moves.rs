@@ -8,7 +8,10 @@ use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::{LIMIT, PAGE, Signer, ande, configure, free_address, wait_role, wait_vote};
-use crate::{delay::{censored_wallet, censoring, wait_acceptances}, documents::{fenced, path, read, run}};
+use crate::{
+    delay::{censored_wallet, censoring, wait_acceptances},
+    documents::{fenced, path, read, run},
+};
 
 const MOVED: usize = 0;
 const OBSERVER: usize = 1;
