@@ -29,7 +29,7 @@ pub fn local_sponsor() -> Result<Address> {
 }
 
 /// Deploys the sponsor with its pot, unless an earlier run did.
-pub(crate) async fn ensure_sponsor(l1_url: &str, consensus: Address) -> Result<()> {
+pub(crate) async fn ensure_sponsor(l1_url: &str, bank: &Account, consensus: Address) -> Result<()> {
     let deployer = Account::new(l1_url, deployer_key()?)?;
     if deployer.nonce().await? > 0 {
         return Ok(());
@@ -46,7 +46,7 @@ pub(crate) async fn ensure_sponsor(l1_url: &str, consensus: Address) -> Result<(
         dailyLimit: U96::from(pot),
     };
     // The second half pays for the gas.
-    Account::bank(l1_url)?.send_ether(deployer.address(), pot + pot).await?;
+    bank.send_ether(deployer.address(), pot + pot).await?;
     let deployment = AndeSponsor::deploy_builder(deployer.provider(), consensus, terms).value(pot);
     deployer.send("deploy AndeSponsor", deployment.into_transaction_request()).await?;
     Ok(())

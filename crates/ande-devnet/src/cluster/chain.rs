@@ -109,7 +109,7 @@ async fn settle(
     let contracts = deploy(&bank, &plan).await?;
     let committee = attesters.iter().map(|it| (it.address(), it.rpc_url())).collect();
     deploy_bridge(&config.dir, &bank, contracts.consensus, committee).await?;
-    ensure_sponsor(&url, contracts.consensus).await?;
+    ensure_sponsor(&url, &bank, contracts.consensus).await?;
     for ((node, tokens), validator) in
         nodes.iter().zip(&config.stakes).zip(&mut deployment.validators)
     {
@@ -149,13 +149,14 @@ pub(super) async fn continue_chain(
         dir.display()
     );
     anvil.start().await.wrap_err("cannot start the L1")?;
-    existing(&Account::bank(&anvil.url())?).await.wrap_err_with(|| {
+    let bank = Account::bank(&anvil.url())?;
+    existing(&bank).await.wrap_err_with(|| {
         format!(
             "the L1 state is older than the rollup's; remove {} to start a new chain",
             dir.display()
         )
     })?;
-    ensure_sponsor(&anvil.url(), stored.consensus).await
+    ensure_sponsor(&anvil.url(), &bank, stored.consensus).await
 }
 
 fn shown(is_there: bool) -> String {

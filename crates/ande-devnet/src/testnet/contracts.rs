@@ -67,7 +67,7 @@ pub async fn launch_testnet(
         back?;
         contracts
     };
-    ensure_sponsor(l1_url, contracts.consensus).await?;
+    ensure_sponsor(l1_url, &bank, contracts.consensus).await?;
     Ok(TestnetContracts {
         token: contracts.token,
         consensus: contracts.consensus,
