@@ -15,13 +15,14 @@ use super::{STAKE, can_run, contracts, path, read, run};
 use crate::forks::now;
 
 /// Documents whose commands run here.
-const RUN: [&str; 6] = [
+const RUN: [&str; 7] = [
     "README.md",
     "docs/tutorials/devnet.md",
     "docs/chain-owners/high-availability.md",
     "docs/chain-owners/migrate.md",
     "docs/chain-owners/hard-forks.md",
     "docs/chain-owners/deploy-contracts.md",
+    "docs/chain-owners/sponsor.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
 const ELSEWHERE: &[&str] = &[
