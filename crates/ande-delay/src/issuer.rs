@@ -10,7 +10,7 @@ use ande_signing::{Statement, StatementSigner};
 use ande_telemetry::{AcceptanceLabels, Metrics};
 use lru::LruCache;
 use tokio::{
-    sync::Mutex,
+    sync::{Mutex, Semaphore},
     time::{Instant, timeout},
 };
 use tracing::{debug, warn};
@@ -21,6 +21,9 @@ const SIGNATURES_PER_SECOND: u32 = 50;
 const CACHED: NonZeroUsize = NonZeroUsize::new(4096).unwrap();
 /// Timeout for a signature, including the wait for earlier ones.
 const SIGN_TIMEOUT: Duration = Duration::from_secs(1);
+/// Maximum number of requests that wait for a signature. Each may occupy one of a peer's 32 request
+/// slots, which its gossip and checkpoints need too.
+const MAX_WAITING: usize = 16;
 
 /// A node's pending transactions.
 pub trait Mempool: std::fmt::Debug + Send + Sync + 'static {
@@ -52,6 +55,7 @@ pub struct Issuer {
     signed: parking_lot::Mutex<LruCache<B256, SignedAcceptance>>,
     /// Locked while the key signs.
     budget: Mutex<TokenBucket>,
+    waiting: Semaphore,
 }
 
 impl Issuer {
@@ -65,8 +69,8 @@ impl Issuer {
     ) -> Self {
         let now = Instant::now().into_std();
         let budget = TokenBucket::new(SIGNATURES_PER_SECOND, SIGNATURES_PER_SECOND, now);
-        let signed = LruCache::new(CACHED).into();
-        Self { key, domain, mempool, metrics, signed, budget: budget.into() }
+        let (signed, waiting) = (LruCache::new(CACHED).into(), Semaphore::new(MAX_WAITING));
+        Self { key, domain, mempool, metrics, signed, budget: budget.into(), waiting }
     }
 
     /// Returns this validator's acceptance, or `None` unless the next block could include the
@@ -89,6 +93,7 @@ impl Issuer {
     }
 
     async fn sign(&self, tx_hash: B256) -> Result<Option<SignedAcceptance>, AcceptanceError> {
+        let _permit = self.waiting.try_acquire().or(Err(AcceptanceError::RateLimited))?;
         let mut budget = self.budget.lock().await;
         // During the wait another request may have signed, or a block may have come.
         if let Some(cached) = self.cached(tx_hash) {

@@ -9,9 +9,11 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, U256};
+use ande_consensus_api::SignError;
 use ande_delay::{AcceptanceError, Collector, Issuer, Mempool, Validators};
 use ande_peer::PeerTarget;
-use ande_primitives::{Acceptance, Domain, Era, NodeId, SignedAcceptance, ValidatorKey};
+use ande_primitives::{Acceptance, Domain, Era, NodeId, Signature, SignedAcceptance, ValidatorKey};
+use ande_signing::{Statement, StatementSigner};
 use ande_telemetry::Metrics;
 use async_trait::async_trait;
 use futures::future::join_all;
@@ -93,13 +95,34 @@ async fn a_validator_signs_held_transactions_once_and_within_its_rate() {
     assert_eq!(node.own(unknown(0)).await, Ok(None));
     let first = node.own(held(0)).await.unwrap().unwrap();
     assert!(first.is_authentic(&domain()) && first.signer == key(1).address());
-    let outcomes = join_all((1..100).map(|number| node.own(held(number)))).await;
-    assert_eq!(outcomes.iter().filter(|it| it.is_ok()).count(), 49);
+    for number in 1..50 {
+        assert!(node.own(held(number)).await.unwrap().is_some());
+    }
     assert_eq!(node.own(held(100)).await, Err(AcceptanceError::RateLimited));
     assert_eq!(node.own(held(0)).await, Ok(Some(first)));
     advance(SECOND).await;
     assert!(node.own(held(100)).await.unwrap().is_some());
     assert_eq!(requests(), 0);
+}
+
+#[tokio::test(start_paused = true)]
+async fn few_requests_wait_for_a_key_that_does_not_respond() {
+    #[derive(Debug)]
+    struct Frozen;
+    #[async_trait]
+    impl StatementSigner for Frozen {
+        fn validator(&self) -> Address {
+            Address::ZERO
+        }
+        async fn sign(&self, _: &Domain, _: Statement) -> Result<Signature, SignError> {
+            std::future::pending().await
+        }
+    }
+    let issuer = Issuer::new(Arc::new(Frozen), domain(), Arc::new(Pool::default()), Metrics::new());
+    let outcomes = join_all((0..100).map(|number| issuer.issue(held(number)))).await;
+    let count = |error| outcomes.iter().filter(|it| it.as_ref().err() == Some(error)).count();
+    assert_eq!(count(&AcceptanceError::KeyUnavailable), 16);
+    assert_eq!(count(&AcceptanceError::RateLimited), 84);
 }
 
 #[tokio::test(start_paused = true)]

@@ -5,10 +5,7 @@ use std::{
     time::Instant,
 };
 
-use alloy::{
-    primitives::{B256, Bytes, U256, keccak256},
-    providers::Provider as _,
-};
+use alloy::primitives::{B256, Bytes, U256, keccak256};
 use ande_contracts::{
     AndeSequencerCoordinator::{self, ForcedEnqueued},
     AndeSponsor,
@@ -124,8 +121,8 @@ impl ForceArgs {
             delay.transaction
         );
         check_size(&proof.transaction)?;
-        let gas_price = U256::from(sponsor.contract.provider().get_gas_price().await?);
-        if gas_price * U256::from(PROOF_GAS) > sponsor.l1.forced_queue().await?.1 {
+        let base_fee = sponsor.l1.latest().await?.base_fee_per_gas.unwrap_or_default();
+        if U256::from(base_fee) * U256::from(PROOF_GAS) > sponsor.l1.forced_queue().await?.1 {
             note(
                 "at this gas price the proof's gas costs more than the queue's fee; `ande tx force \
                  TRANSACTION` without a proof is cheaper",

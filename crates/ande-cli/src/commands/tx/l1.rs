@@ -4,6 +4,7 @@ use alloy::{
     eips::BlockId,
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
+    rpc::types::Header,
 };
 use ande_contracts::{
     AndeSequencerCoordinator, AndeSponsor::AndeSponsorInstance, committee, quorum_fraction,
@@ -84,6 +85,12 @@ async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<Addr
 }
 
 impl L1 {
+    /// Returns the header of the latest L1 block.
+    pub(super) async fn latest(&self) -> Result<Header> {
+        let latest = self.deployment.consensus.provider().get_block(BlockId::latest()).await?;
+        Ok(latest.wrap_err("the L1 endpoint returned no latest block")?.header)
+    }
+
     /// Returns the coordinator, and the current fee of its forced queue.
     pub(super) async fn forced_queue(&self) -> Result<(Address, U256)> {
         let consensus = &self.deployment.consensus;
@@ -105,8 +112,7 @@ impl Sponsor {
     /// Reads the facts for a proof whose block is in `epoch`, all at the latest L1 block.
     pub(super) async fn facts(&self, Epoch(epoch): Epoch) -> Result<ChainFacts> {
         let consensus = &self.l1.deployment.consensus;
-        let latest = consensus.provider().get_block(BlockId::latest()).await?;
-        let latest = latest.wrap_err("the L1 endpoint returned no latest block")?.header;
+        let latest = self.l1.latest().await?;
         let at = BlockId::hash(latest.hash);
         let set = consensus.quorumContext(epoch).block(at).call().await.map_err(refused)?;
         let members = consensus.getValidatorSet(epoch).block(at).call().await.map_err(refused)?;

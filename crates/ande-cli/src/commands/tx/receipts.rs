@@ -133,7 +133,8 @@ impl Receipts {
         });
         let mut errors = Vec::new();
         for (rejection, response) in join_all(requests).await {
-            errors.extend(rejection.or(response.map(|found| self.add(found)).err()));
+            let failure = response.map(|found| self.add(found)).err();
+            errors.extend(rejection.or(failure));
         }
         errors.iter().map(ToString::to_string).collect()
     }

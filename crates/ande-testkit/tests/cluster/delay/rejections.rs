@@ -9,8 +9,8 @@ use alloy::{
 };
 use ande_contracts::{AndeSponsor, Reverted};
 use ande_delay::{DelayProof, MAX_PROOF_BYTES};
-use ande_devnet::local_sponsor;
-use ande_primitives::{CommitSignature, ValidatorKey};
+use ande_devnet::{L2_CHAIN_ID, local_sponsor};
+use ande_primitives::{CommitSignature, Domain, ValidatorKey};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, from_value, json};
@@ -84,8 +84,8 @@ async fn contract_rejects(
     Ok(())
 }
 
-fn domain(proof: &DelayProof) -> ande_primitives::Domain {
-    ande_primitives::Domain::new(proof.l1_chain_id, proof.consensus, ande_devnet::L2_CHAIN_ID)
+fn domain(proof: &DelayProof) -> Domain {
+    Domain::new(proof.l1_chain_id, proof.consensus, L2_CHAIN_ID)
 }
 
 /// Returns the proof with the real certificate and state of another block.
