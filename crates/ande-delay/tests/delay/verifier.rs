@@ -138,7 +138,11 @@ fn acceptances_count_once_and_must_agree() {
         |it| it.max_cost += U256::ONE,
     ];
     for change in changes {
-        let second = |index, it: &mut _| (index == 1).then(|| change(it)).unwrap_or_default();
+        let second = |index, it: &mut _| {
+            if index == 1 {
+                change(it)
+            }
+        };
         assert_eq!(verdict(|it| it.resign(second, |_| {})), bad(1));
     }
     for (kept, signed) in [(0, 0), (1, 2_000)] {
