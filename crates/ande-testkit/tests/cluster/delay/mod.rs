@@ -134,6 +134,7 @@ async fn scenario(cluster: &mut TestCluster) -> Result<()> {
     let dead = format!("http://127.0.0.1:{}", ande_test_ports::reserve()?);
     user.run(&format!("ande tx prove {} --out direct.json --node {dead} {CHAIN}", first.hash))
         .await?;
+    user.fails(&format!("receipts {} --direct", second.raw), 3, "weight 0 of 3000").await?;
     let proof = DelayProof::parse(&fs::read(user.dir.join("proof.json"))?)?;
     rejections::invalid_proofs(cluster, &user, &proof).await?;
     ensure!(cluster.rpc(0)?.transaction_height(first.hash).await?.is_none(), "not censored");

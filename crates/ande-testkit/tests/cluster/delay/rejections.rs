@@ -10,7 +10,7 @@ use alloy::{
 use ande_contracts::{AndeSponsor, Reverted};
 use ande_delay::{DelayProof, MAX_PROOF_BYTES};
 use ande_devnet::{L2_CHAIN_ID, local_sponsor};
-use ande_primitives::{CommitSignature, Domain, ValidatorKey};
+use ande_primitives::{CommitSignature, Domain, SignedAcceptance, ValidatorKey};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, from_value, json};
@@ -49,6 +49,12 @@ pub(super) async fn invalid_proofs(
         user.fails(FORCE, 1, words).await?;
         contract_rejects(cluster, proof, error, &said).await?;
     }
+    // Forged and repeated receipts do not count towards a new proof.
+    let misnamed = SignedAcceptance { signer: valid.acceptances[1].signer, ..forged };
+    let padded =
+        edited(&|it| it.acceptances = vec![forged, misnamed, it.acceptances[0], it.acceptances[0]]);
+    fs::write(user.dir.join("bad.json"), serde_json::to_vec(&padded)?)?;
+    user.fails("prove --receipts bad.json --out none.json --node $L2", 1, "1000 of 3000").await?;
     for (size, words) in [(MAX_PROOF_BYTES, "not a proof"), (MAX_PROOF_BYTES + 1, "exceeds")] {
         fs::write(user.dir.join("bad.json"), vec![b'['; size])?;
         user.fails("verify bad.json", 1, words).await?;
