@@ -111,6 +111,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/node-1/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - node-1:/var/lib/ande
     secrets:
       - source: node-1-validator
@@ -130,6 +131,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/node-2/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - node-2:/var/lib/ande
     secrets:
       - source: node-2-validator
@@ -149,6 +151,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/node-3/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - node-3:/var/lib/ande
     secrets:
       - source: node-3-validator
@@ -168,6 +171,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/node-4/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - node-4:/var/lib/ande
     secrets:
       - source: node-4-validator
@@ -187,6 +191,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-1/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - attester-1:/var/lib/ande
     secrets:
       - source: attester-1
@@ -202,6 +207,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-2/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - attester-2:/var/lib/ande
     secrets:
       - source: attester-2
@@ -217,6 +223,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/attester-3/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - attester-3:/var/lib/ande
     secrets:
       - source: attester-3
@@ -234,6 +241,7 @@ services:
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/nodes/follower/node.toml:/etc/ande/node.toml:ro
       - ${ANDE_TESTNET_DIR:-./testnet}/genesis.json:/etc/ande/genesis.json:ro
+      - ${ANDE_TESTNET_DIR:-./testnet}/portal:/etc/ande/portal:ro
       - follower:/var/lib/ande
     secrets:
       - source: admin-token

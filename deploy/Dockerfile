@@ -10,8 +10,15 @@
 #
 # To run the signer, pass `--entrypoint ande-signer --no-healthcheck` and mount a volume at /var/lib/ande-signer.
 ARG RUST=rust:1.95-bookworm
+ARG NODE=node:20-bookworm-slim
 ARG BASE=gcr.io/distroless/cc-debian12:nonroot
 ARG PROGRAMS=from-source
+
+FROM ${NODE} AS portal
+WORKDIR /src/web
+COPY web .
+COPY crates/ande-contracts/abi /src/crates/ande-contracts/abi
+RUN npm install --no-save && npm run build --workspace portal
 
 FROM ${RUST} AS from-source
 WORKDIR /src
@@ -21,9 +28,12 @@ ARG ANDE_GIT_SHA
 RUN cargo build --release --locked --package ande-node --package ande-signer --package ande-cli --features packaged \
     && install -D --strip --target-directory /out target/release/ande-node target/release/ande-signer target/release/ande \
     && mkdir -p /data/ande /data/ande-signer
+COPY --from=portal /src/web/portal/dist/ /share/portal/
 
 FROM scratch AS built-before
 COPY ande-node ande-signer ande /out/
+# An image of binaries that were built before has no portal.
+WORKDIR /share
 WORKDIR /data/ande-signer
 WORKDIR /data/ande
 
@@ -31,6 +41,7 @@ FROM ${PROGRAMS} AS programs
 
 FROM ${BASE}
 COPY --from=programs /out/ /usr/bin/
+COPY --from=programs /share/ /usr/share/ande/
 # A volume takes owner and mode of the directory that it is mounted on, and ANDE_UID may be another. Only what is
 # in a copied directory gets the mode.
 COPY --from=programs --chown=10001:10001 --chmod=1777 /data/ /var/lib/

@@ -43,7 +43,9 @@ if grep -q ' ended with ' "$ANDE_TRY_DIR/devnet.log" ||
     echo "try-package: a node has ended, or did not take the load" >&2
     exit 1
 fi
+run /usr/bin/ande init testnet --dir /tmp/testnet | grep -q '^Portal: http' ||
+    { echo "try-package: ande does not find the packaged portal" >&2; exit 1; }
 for file in usr/lib/systemd/system/ande-{node,signer}.service usr/share/man/man1/ande.1.gz \
-    usr/share/bash-completion/completions/ande usr/share/doc/ande/copyright; do
+    usr/share/bash-completion/completions/ande usr/share/doc/ande/copyright usr/share/ande/portal/index.html; do
     [ -s "$root/$file" ] || { echo "try-package: the package has no $file" >&2; exit 1; }
 done

@@ -150,6 +150,10 @@ curl -sSf --noproxy '*' --cacert "$work/testnet/certificate.pem" -H 'content-typ
     -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}' https://127.0.0.1 | jq -e .result >/dev/null ||
     fail "the load balancer does not serve HTTPS on port 443"
 echo "the load balancer serves HTTPS on port 443"
+portal=$(curl -sSf --noproxy '*' http://127.0.0.1/portal/portal.json | jq -r .contracts.consensus)
+[ "$portal" = "$consensus" ] && curl -sSf --noproxy '*' http://127.0.0.1/portal/ | cmp - web/portal/dist/index.html ||
+    fail "the load balancer does not serve the portal of this testnet"
+echo "the load balancer serves the portal"
 seen() {
     [ "$(curl -sfG 127.0.0.1:9093/api/v1/query --data-urlencode 'query=count(up{job="sequencer"} == 1)' |
         jq -r '.data.result[0].value[1]')" = 8 ]

@@ -10,7 +10,7 @@ use crate::{
     steps::{
         self, both, cargo, forge, patient, root, seconds, step, step_beside, target_dir, timed,
     },
-    terms, testnet, unit,
+    terms, testnet, unit, web,
 };
 
 /// All crates except the tasks, whose dependencies would enable features that the product does not have.
@@ -45,9 +45,11 @@ pub(crate) fn run() -> Result<()> {
         Command::new("node").arg("tools/grafana-schema/check.mjs").current_dir(root()),
     )?;
     docs::build(true)?;
+    web::portal()?;
     // The Solidity and Rust compilers both leave cores idle at times.
     both(
         || {
+            web::lint()?;
             step_beside(
                 "rules, alerts and dashboards (promtool)",
                 &mut generate::command(&["promtool"]),
@@ -83,6 +85,7 @@ pub(crate) fn run() -> Result<()> {
         || {
             testnet::check()?;
             dist::check()?;
+            web::test()?;
             tests(skipped)
         },
     )?;

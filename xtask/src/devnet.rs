@@ -11,6 +11,7 @@ use eyre::{Result, bail};
 use crate::{
     setup,
     steps::{cargo, step, target_dir},
+    web,
 };
 
 /// Packages whose programs run in a cluster.
@@ -18,6 +19,7 @@ const PACKAGES: [&str; 2] = ["ande-node", "ande-cli"];
 
 pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
     setup::network()?;
+    web::portal()?;
     build()?;
     let args: Vec<OsString> = [OsString::from("devnet")].into_iter().chain(args.to_vec()).collect();
     run_instead("debug/ande", &args)

@@ -12,6 +12,7 @@ use crate::{
     links,
     steps::{cargo, leave_out, root, step, succeeds, target_dir, timed},
     unit::SERVICES,
+    web,
 };
 
 const PROGRAMS: [&str; 3] = ["ande-node", "ande-signer", "ande"];
@@ -54,6 +55,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     timed("collect programs, manual pages, completions, units and licences", || {
         collect(&programs, &tree)
     })?;
+    add_portal(&tree)?;
     let name = format!("ande-{}-{}", env!("CARGO_PKG_VERSION"), architecture());
     let archive = out.join(format!("{name}.tar.gz"));
     step(
@@ -151,6 +153,20 @@ fn collect(programs: &Path, tree: &Path) -> Result<()> {
     let licence = "ANDE is licensed under the MIT licence or the Apache License 2.0, at your choice.\n\
                    Both texts are beside this file.\n";
     fs::write(place(tree, "usr/share/doc/ande/copyright")?, licence)?;
+    Ok(())
+}
+
+/// Adds the portal. Only this part of the package needs Node.js, so it is optional.
+fn add_portal(tree: &Path) -> Result<()> {
+    if !succeeds("npm", &["--version"]) {
+        println!("    Node.js is not installed: the package has no portal");
+        return Ok(());
+    }
+    for file in fs::read_dir(web::portal()?)? {
+        let file = file?;
+        let name = file.file_name();
+        fs::copy(file.path(), place(tree, &format!("usr/share/ande/portal/{}", name.display()))?)?;
+    }
     Ok(())
 }
 

@@ -23,6 +23,7 @@ mod testnet;
 mod twins;
 mod unit;
 mod upgrade;
+mod web;
 
 use std::process::ExitCode;
 
@@ -53,6 +54,8 @@ enum Task {
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         args: Vec<std::ffi::OsString>,
     },
+    /// Build the portal's static files, and print their directory.
+    Portal,
     /// Make an archive and a Debian package of the binaries.
     Dist(dist::Options),
     /// Run every check: generated files, documentation, contracts, lints, unit and cluster tests.
@@ -125,6 +128,10 @@ fn main() -> ExitCode {
     let done = match Cli::parse().task {
         Task::Devnet { args } => devnet::run(&args),
         Task::Bench { args } => bench::run(&args),
+        Task::Portal => web::portal().map(|dir| {
+            println!("{}", dir.display());
+            ExitCode::SUCCESS
+        }),
         Task::Test => check::run().map(|()| ExitCode::SUCCESS),
         Task::Docs { check } => {
             generate::build().and_then(|()| docs::build(check)).map(|()| ExitCode::SUCCESS)

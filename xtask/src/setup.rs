@@ -57,6 +57,13 @@ pub(crate) fn dashboards() -> Result<()> {
     node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
 }
 
+/// Prepares the SDK and the portal.
+pub(crate) fn web() -> Result<()> {
+    install(&[("npm", "npm")])?;
+    node()?;
+    node_modules(&root().join("web"), "install the tools of the SDK and the portal (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;

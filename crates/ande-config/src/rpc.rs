@@ -3,9 +3,10 @@
 use std::{
     collections::BTreeSet,
     net::{IpAddr, SocketAddr},
+    path::{Path, PathBuf},
 };
 
-use ande_rpc::{IpNet, Namespace, RpcApis, RpcLimits, private_networks};
+use ande_rpc::{IpNet, Namespace, PORTAL_INDEX, RpcApis, RpcLimits, private_networks};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -32,6 +33,9 @@ pub struct RawRpc {
     pub read_only: bool,
     /// Whether the public listeners also serve `/status` and `/metrics`, as IPPAN-L2 does.
     pub serve_status: bool,
+    /// Directory with the portal's files and its `portal.json`. The node reads the files at startup
+    /// and serves them at `/portal/`. Omit the key to serve no portal.
+    pub portal_dir: Option<PathBuf>,
     /// Maximum number of client connections on both listeners together. Further connections get
     /// HTTP status 429. Connections from validators do not count.
     pub connections: usize,
@@ -133,6 +137,7 @@ impl Default for RawRpc {
             pending_transactions: false,
             read_only: false,
             serve_status: false,
+            portal_dir: None,
             connections: limits.connections,
             connections_per_address: limits.connections_per_address,
             trusted_proxies: private_networks().iter().map(ToString::to_string).collect(),
@@ -181,6 +186,8 @@ pub struct RpcConfig {
     pub apis: RpcApis,
     /// Whether the listeners also serve `/status` and `/metrics`.
     pub serve_status: bool,
+    /// The directory of the portal, if the listeners serve it.
+    pub portal_dir: Option<PathBuf>,
     /// The resource limits of the listeners.
     pub limits: RpcLimits,
     /// Networks of load balancers.
@@ -199,9 +206,23 @@ impl Checker {
                 ..RpcApis::default()
             },
             serve_status: raw.serve_status,
+            portal_dir: raw.portal_dir.as_deref().map(|dir| self.portal_dir(dir)),
             limits: self.rpc_limits(raw, min_tip),
             trusted_proxies: raw.trusted_proxies.iter().filter_map(|it| self.proxy(it)).collect(),
         }
+    }
+
+    /// A missing portal is only a warning, because it must not keep a validator from starting.
+    fn portal_dir(&mut self, dir: &Path) -> PathBuf {
+        let dir = self.path(dir.into());
+        if !dir.join(PORTAL_INDEX).is_file() {
+            self.remarks.push(format!(
+                "rpc.portal_dir: {} has no {PORTAL_INDEX}; copy the portal's files there, for \
+                 example from /usr/share/ande/portal",
+                dir.display()
+            ));
+        }
+        dir
     }
 
     fn proxy(&mut self, text: &str) -> Option<IpNet> {

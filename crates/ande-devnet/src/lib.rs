@@ -31,7 +31,7 @@
 //! | `command` | `ande devnet`: options, node restarts and the live view |
 //! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
 //! | `node`, `anvil`, `haproxy`, `process`, `tools` | child processes and their binaries |
-//! | `node_config`, `genesis`, `fees`, `keys`, `ports`, `deployment` | contents of a cluster's directory |
+//! | `node_config`, `genesis`, `fees`, `keys`, `ports`, `portal`, `deployment` | contents of a cluster's directory |
 //! | `contracts`, `bridge`, `account` | contract deployment and L1 transactions |
 //! | `rpc`, `transaction`, `load`, `observe`, `wait` | clients of the nodes |
 
@@ -52,6 +52,7 @@ mod machines;
 mod node;
 mod node_config;
 mod observe;
+mod portal;
 mod ports;
 mod process;
 mod rpc;
@@ -82,12 +83,13 @@ pub use machines::{Machine, MachinesOptions, init_machines};
 pub use node::Node;
 pub use node_config::NodeSettings;
 pub use observe::Observation;
+pub use portal::PORTAL_MISSING;
 pub use ports::{NodePorts, Ports, is_loopback};
 pub use process::{Launch, OnOrphan, Process};
 pub use rpc::{BlockTag, EthBlock, Hex, Rpc, RpcError};
 pub use testnet::{
     ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetAttester, TestnetContracts,
-    TestnetOptions, TestnetValidator, init_testnet, launch_testnet,
+    TestnetOptions, TestnetValidator, init_testnet, launch_testnet, testnet_portal,
 };
 pub use tools::{
     browser_binary, cli_binary, foundry_binary, in_path, node_binary, repository_root,

@@ -71,6 +71,8 @@ pub struct NodeSettings {
     pub celestia: Option<String>,
     /// Batches up to this size use calldata, and larger ones use blobs. `None` chooses by price.
     pub max_calldata_bytes: Option<usize>,
+    /// The directory of the portal as a node sees it; `None` serves no portal.
+    pub portal_dir: Option<String>,
     /// Log filter.
     pub log: String,
     /// Additional environment of every node.
@@ -92,6 +94,7 @@ impl NodeSettings {
             propose_timeout: None,
             celestia: None,
             max_calldata_bytes: Some(100_000),
+            portal_dir: None,
             log: RawConfig::default().log.filter,
             env: Vec::new(),
             program: None,
@@ -190,7 +193,7 @@ advertise = "{p2p_advertise}"
 [rpc]
 listen = "{rpc}"
 ws_listen = "{ws}"
-{default_tip}
+{portal_dir}{default_tip}
 [ops]
 listen = "{ops}"
 {admin_token}
@@ -220,6 +223,8 @@ drain_ms = {drain}
             admin_token = self
                 .admin_token
                 .map_or_else(String::new, |file| format!("admin_token_file = \"{file}\"\n")),
+            portal_dir = (settings.portal_dir.as_ref())
+                .map_or_else(String::new, |dir| format!("portal_dir = \"{dir}\"\n")),
             default_tip = if chain.fees == Some(Fees::Free) { "default_tip = 0\n" } else { "" },
             pool_section =
                 min_tip.map_or_else(String::new, |tip| format!("[pool]\nmin_tip = {tip}\n\n")),

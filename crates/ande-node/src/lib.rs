@@ -42,6 +42,7 @@ mod node;
 mod preflight;
 mod restart;
 
+pub use ande_rpc::{PORTAL_INDEX, PORTAL_PATH};
 pub use cli::{exit_codes, main, parse_arguments};
 pub use error::{EXIT_CODES, NodeError};
 pub use preflight::{

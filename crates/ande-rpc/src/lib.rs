@@ -60,7 +60,10 @@ pub use methods::{needs_fund, openrpc};
 pub use namespaces::{Namespace, RpcApis, UnknownNamespace};
 #[cfg(feature = "fuzzing")]
 pub use server::fuzzing;
-pub use server::{HEADER_NODE, HEADER_PROPOSER, OpsAccess, Threads, serve_ops, serve_public};
+pub use server::{
+    HEADER_NODE, HEADER_PROPOSER, OpsAccess, PORTAL_INDEX, PORTAL_PATH, Portal, Threads, serve_ops,
+    serve_public,
+};
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
 pub use views::{
     AnnouncedPrice, FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees,

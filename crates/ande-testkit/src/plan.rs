@@ -149,6 +149,7 @@ impl Plan {
                 propose_timeout: Some(self.propose_timeout),
                 celestia: self.celestia,
                 max_calldata_bytes: self.max_calldata_bytes,
+                portal_dir: None,
                 log: self.log,
                 env: self.env,
                 program: self.program,

@@ -3,8 +3,8 @@
 use std::{path::PathBuf, time::Duration};
 
 use ande_devnet::{
-    ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, Testnet, TestnetContracts,
-    TestnetOptions, parse_duration,
+    ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, PORTAL_MISSING, Testnet,
+    TestnetContracts, TestnetOptions, parse_duration,
 };
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
@@ -150,6 +150,8 @@ struct Made {
     env_file: PathBuf,
     uid: u32,
     gid: u32,
+    /// Address of the portal once the testnet runs.
+    portal: Option<String>,
     testnet: Testnet,
 }
 
@@ -210,7 +212,8 @@ impl Options {
         let owner = Owner { uid: self.uid, gid: self.gid };
         let (testnet, owner) = ande_devnet::init_testnet(&self.dir, options, owner)?;
         let env_file = self.dir.join(ENV_FILE);
-        Ok(Made { dir: self.dir, env_file, uid: owner.uid, gid: owner.gid, testnet })
+        let portal = ande_devnet::testnet_portal();
+        Ok(Made { dir: self.dir, env_file, uid: owner.uid, gid: owner.gid, portal, testnet })
     }
 }
 
@@ -274,7 +277,9 @@ impl Made {
         }
         text.push_str(&format!(
             "\n{dir} is ready; its secrets belong to user {uid}. Next:\n  \
-             docker compose --env-file {env} -f docker-compose-testnet.yml up --wait\n",
+             docker compose --env-file {env} -f docker-compose-testnet.yml up --wait\n\n\
+             Portal: {portal}\n",
+            portal = self.portal.as_deref().unwrap_or(PORTAL_MISSING),
             dir = self.dir.display(),
             uid = self.uid,
             env = self.env_file.display(),

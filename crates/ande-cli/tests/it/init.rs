@@ -56,7 +56,7 @@ fn containers_can_read_a_testnet_that_was_made_with_a_strict_umask() {
     let make = ["-c", "umask 077; exec \"$0\" init testnet --dir net", env!("CARGO_BIN_EXE_ande")];
     let made = Command::new("sh").args(make).current_dir(&root).output().unwrap();
     assert!(made.status.success(), "{made:?}");
-    for name in [".", "testnet.json", "genesis.json", "nodes/node-1/node.toml"] {
+    for name in [".", "testnet.json", "genesis.json", "portal", "nodes/node-1/node.toml"] {
         let mode = std::fs::metadata(root.path().join("net").join(name)).unwrap().mode();
         assert_eq!(mode & 0o044, 0o044, "{name}");
     }

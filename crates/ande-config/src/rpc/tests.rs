@@ -99,3 +99,19 @@ fn trusted_proxies_are_addresses_or_networks_and_private_by_default() {
     let expected = ["192.0.2.1/32", "2001:db8::/32"].map(|it| it.parse().unwrap());
     assert_eq!(proxies("trusted_proxies = ['192.0.2.1', '2001:db8::/32']"), Ok(expected.into()));
 }
+
+#[test]
+fn a_portal_directory_without_a_page_is_a_warning() {
+    let base = tempfile::tempdir().unwrap();
+    let warnings = || {
+        let mut checker = Checker::new(base.path(), None);
+        let rpc = checker.rpc(&toml::from_str("portal_dir = \"portal\"").unwrap(), 0);
+        assert_eq!(rpc.portal_dir, Some(base.path().join("portal")));
+        let remarks = checker.remarks.clone();
+        checker.finish(remarks).unwrap()
+    };
+    assert!(warnings()[0].contains("has no index.html"));
+    std::fs::create_dir(base.path().join("portal")).unwrap();
+    std::fs::write(base.path().join("portal/index.html"), "").unwrap();
+    assert!(warnings().is_empty());
+}

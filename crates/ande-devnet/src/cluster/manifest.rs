@@ -32,6 +32,8 @@ pub(super) struct Manifest {
     pub(super) lb_rpc: Option<String>,
     /// WebSocket through the load balancer, if there is one.
     pub(super) lb_ws: Option<String>,
+    /// Address of the portal, if the nodes serve it.
+    pub(super) portal: Option<String>,
     /// The nodes.
     pub(super) validators: Vec<ManifestNode>,
     /// The bridge's attesters.
@@ -133,6 +135,7 @@ impl Cluster {
             l2_chain_id: self.deployment.l2_chain_id,
             lb_rpc: self.lb_rpc(),
             lb_ws: self.lb_ws(),
+            portal: self.portal_url(),
             validators: self
                 .nodes
                 .iter()

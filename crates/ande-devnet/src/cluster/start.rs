@@ -15,7 +15,7 @@ use super::{
     chain::{check_unchanged, continue_chain, new_chain},
     manifest::Manifest,
 };
-use crate::{anvil::Anvil, deployment::Deployment, haproxy, node::Node, tools};
+use crate::{anvil::Anvil, deployment::Deployment, haproxy, node::Node, portal::Site, tools};
 
 /// Held while a cluster runs in the directory.
 const LOCK_FILE: &str = "devnet.lock";
@@ -70,6 +70,11 @@ impl Cluster {
                 deployment
             }
         };
+        if config.nodes.portal_dir.is_some() {
+            let Deployment { consensus, coordinator, .. } = deployment;
+            Site { name: "ANDE devnet", l1_rpc: &anvil.url(), consensus, coordinator }
+                .export(&config.dir)?;
+        }
         for (node, registered) in nodes.iter_mut().zip(&deployment.validators) {
             node.set_id(registered.id);
             node.write_config(&deployment, &anvil.url(), &config.nodes)?;

@@ -12,6 +12,7 @@ use crate::{
     fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
     node::Node,
+    portal::{self, PORTAL_MISSING},
     rpc::Hex,
     tools,
 };
@@ -41,6 +42,8 @@ impl Cluster {
             nodes = nodes.join(" "),
         );
         if !self.attesters.is_empty() {
+            let portal = self.portal_url().unwrap_or_else(|| PORTAL_MISSING.to_owned());
+            let _ = writeln!(text, "  portal            {portal}");
             let attesters: Vec<String> = self.attesters.iter().map(Node::rpc_url).collect();
             let _ = writeln!(text, "  attesters         {}", attesters.join(" "));
         }
@@ -75,6 +78,12 @@ impl Cluster {
         }
         text.push('\n');
         Ok(text)
+    }
+
+    /// Returns the address of the portal, if the nodes serve it.
+    pub(super) fn portal_url(&self) -> Option<String> {
+        self.config.nodes.portal_dir.as_ref()?;
+        self.public_endpoints().first().map(|rpc| portal::url(rpc))
     }
 
     /// Returns the `cast send` arguments for a transaction that the nodes accept.

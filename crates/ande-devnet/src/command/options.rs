@@ -17,6 +17,7 @@ use crate::{
     fees::Fees,
     genesis::{Executor, L2_CHAIN_ID, LOCAL_GAS_LIMIT},
     node_config::NodeSettings,
+    portal::{self, PORTAL_DIR},
     ports::Ports,
     process::OnOrphan,
     tools::checkout,
@@ -138,16 +139,18 @@ impl Options {
             .unwrap_or(Duration::from_secs(1));
         let shortest = Duration::from_millis(100);
         ensure!(block_time >= shortest, "--block-time must be at least {shortest:?}");
+        let executor =
+            self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm);
+        let has_bridge = settles && executor == Executor::Evm;
         let nodes = NodeSettings {
             heartbeat: Duration::from_secs(10).max(block_time),
+            portal_dir: (has_bridge && portal::installed().is_some())
+                .then(|| format!("../{PORTAL_DIR}")),
             ..NodeSettings::local()
         };
         if settles && stored.is_none() {
             nodes.check_epochs(u64::from(rotation) * u64::from(windows_per_epoch), block_time)?;
         }
-        let executor =
-            self.executor.or(stored.map(|chain| chain.executor)).unwrap_or(Executor::Evm);
-        let has_bridge = settles && executor == Executor::Evm;
         ensure!(
             has_bridge || self.attesters.is_none(),
             "--attesters needs a bridge, which needs an L1 (--settle) and --executor evm"

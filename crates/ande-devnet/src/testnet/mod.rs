@@ -19,7 +19,8 @@ use serde::{Deserialize, Serialize};
 
 pub use contracts::{TestnetContracts, launch_testnet};
 use files::SECRETS_DIR;
-pub use files::{ENV_FILE, Owner, init_testnet};
+pub(crate) use files::set_mode;
+pub use files::{ENV_FILE, Owner, init_testnet, testnet_portal};
 
 use crate::{
     anvil::{BANK_KEY, L1_CHAIN_ID},

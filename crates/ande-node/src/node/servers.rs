@@ -7,7 +7,7 @@ use ande_consensus_api::View;
 use ande_forks::ForkSchedule;
 use ande_peer::{Hello, PeerAuth};
 use ande_primitives::Height;
-use ande_rpc::{Draining, NodeInfo, RpcServices, Threads};
+use ande_rpc::{Draining, NodeInfo, Portal, RpcServices, Threads};
 use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
@@ -71,7 +71,8 @@ pub(super) fn start(
         }),
     )
     .merge(ande_follower::router(chain.chain.clone(), store.heads(), genesis_file(config)))
-    .merge(chain.execution.reader().map(ande_follower::state_router).unwrap_or_default());
+    .merge(chain.execution.reader().map(ande_follower::state_router).unwrap_or_default())
+    .merge(portal(config).map(Portal::router).unwrap_or_default());
     let last = CancellationToken::new();
     let ops = ande_rpc::serve_ops(listeners.ops, rpc.clone(), last.clone());
     let ops = AbortOnDropHandle::new(tokio::spawn(ops.map_err(NodeError::Runtime)?));
@@ -99,6 +100,17 @@ fn restart_on_request(stop: &CancellationToken, services: &mut Services) -> Canc
         requested.await.map_or(Ok(()), |()| Err(NodeError::Restart("an operator asked for it")))
     });
     restart
+}
+
+/// Loads the configured portal. The node runs without a portal that it cannot load.
+fn portal(config: &NodeConfig) -> Option<Portal> {
+    let dir = config.rpc.portal_dir.as_deref()?;
+    Portal::load(dir)
+        .inspect_err(|error| {
+            let dir = dir.display();
+            tracing::warn!(%dir, %error, "cannot serve the portal; fix rpc.portal_dir and restart");
+        })
+        .ok()
 }
 
 fn genesis_file(config: &NodeConfig) -> Option<ande_follower::ReadGenesis> {

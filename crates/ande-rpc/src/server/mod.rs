@@ -14,6 +14,7 @@ mod middleware;
 mod ops;
 mod page;
 mod parameter_budget;
+mod portal;
 mod public;
 mod rejection;
 mod response_headers;
@@ -36,6 +37,7 @@ use self::front::Front;
 pub use self::{
     access::OpsAccess,
     ops::serve_ops,
+    portal::{PORTAL_INDEX, PORTAL_PATH, Portal},
     public::serve_public,
     response_headers::{HEADER_NODE, HEADER_PROPOSER},
     threads::Threads,

@@ -28,8 +28,8 @@ use crate::{RpcServices, context::Context};
 const PREFLIGHT_AGE: Duration = Duration::from_secs(600);
 
 /// Serves clients and peers on all `listeners` until `shutdown`, then lets open requests finish,
-/// closes WebSocket sessions and returns. `peer` are the routes for other nodes. Only the signed
-/// ones run where the returned future runs; all requests of clients run on `clients`.
+/// closes WebSocket sessions and returns. `peer` are the routes for other nodes, and the portal.
+/// Only the signed ones run where the returned future runs; all requests of clients run on `clients`.
 ///
 /// # Errors
 /// Only when two methods have one name.
