@@ -1,0 +1,115 @@
+// The checks that keep a transfer from losing funds. They equal those of `ande bridge`.
+import { isAddressEqual, type Address, type Client } from 'viem'
+import { getChainId, getCode } from 'viem/actions'
+import { gateAddress, type L2Client } from '../chain.js'
+import { AndeError, explainError, isRevert } from '../errors.js'
+import { gateAbi } from '../generated/abis.js'
+import { getNodeStatus } from '../node.js'
+import { contractAt, ethCall } from '../utils/contract.js'
+import { formatDate } from '../utils/text.js'
+import type { BridgeState } from './state.js'
+
+/** A deposit is unsafe if anyone can end the bridge within this many seconds. */
+const END_MARGIN = 7 * 86_400
+
+export const ENDED = 'The bridge has ended. Recover your funds through the exit.'
+
+export type ForceParameter = {
+  /** Skips the checks that fail with the error kind `unsafe`. The funds may then be lost. */
+  force?: boolean
+}
+
+export function unsafe(risk: string): AndeError {
+  return new AndeError('unsafe', `${risk} Nothing was sent.`)
+}
+
+/** Rejects a deposit that the current rules may not pay back. */
+export function checkDeposit(state: BridgeState, force?: boolean): void {
+  if (state.hasEnded) throw new AndeError('not-possible', ENDED)
+  if (state.pausedUntil) {
+    const until = formatDate(state.pausedUntil)
+    throw new AndeError('not-possible', `The bridge is paused until ${until}. Try again then.`)
+  }
+  if (force) return
+  if (state.successor) {
+    const time = formatDate(state.successor.effectiveAt)
+    throw unsafe(`A successor takes the bridge over at ${time}, and may not pay this deposit back.`)
+  }
+  if (state.nextVerifier) {
+    const time = formatDate(state.nextVerifier.effectiveAt)
+    throw unsafe(`From ${time}, another verifier decides which withdrawals the bridge pays.`)
+  }
+  if (state.endsAt && state.endsAt <= state.now + END_MARGIN) {
+    const time = formatDate(state.endsAt)
+    throw unsafe(`Roots are not being recorded, so anyone can end the bridge from ${time}.`)
+  }
+}
+
+/** Rejects a withdrawal that this bridge will not pay. */
+export function checkWithdrawal(state: BridgeState, force?: boolean): void {
+  if (state.hasEnded) throw new AndeError('not-possible', ENDED)
+  const earliestClaim = Math.max(state.now + state.delay, state.pausedUntil ?? 0)
+  if (!force && state.successor && state.successor.effectiveAt <= earliestClaim) {
+    const time = formatDate(state.successor.effectiveAt)
+    throw unsafe(`A successor takes the bridge over at ${time}, before this could be claimed.`)
+  }
+}
+
+/** Checks that both clients serve the two ends of one bridge, and that the rollup still settles. */
+export async function checkRoute(
+  l1Client: Client,
+  l2Client: L2Client,
+  bridge: Address,
+  force?: boolean,
+): Promise<void> {
+  const gate = contractAt(l2Client, gateAbi, gateAddress)
+  const [named, wanted, connected, status] = await Promise.all([
+    gate.read('bridge'),
+    gate.read('otherChainId'),
+    getChainId(l1Client),
+    // A wallet's endpoint need not serve the status.
+    getNodeStatus(l2Client).catch((error: unknown) => {
+      if (explainError(error).kind === 'unreachable') throw error
+    }),
+  ])
+  if (!isAddressEqual(named, bridge) || wanted !== BigInt(connected)) {
+    throw new AndeError(
+      'wrong-chain',
+      `The rollup's bridge is ${named} on chain ${wanted}, not ${bridge} on chain ${connected}. ` +
+        'Check the chain definition and both endpoints.',
+    )
+  }
+  if (force || !status) return
+  if (!status.l1) throw unsafe('The rollup does not settle on L1, so the funds would never arrive.')
+  if (!status.ready && !status.draining) {
+    throw unsafe('The rollup node is not ready and may have outdated state. Use another node.')
+  }
+}
+
+/** A multisig on one chain usually does not exist on the other. */
+export async function checkRecipient(here: Client, there: Client, address: Address): Promise<void> {
+  const [code, otherCode] = await Promise.all([
+    getCode(here, { address }),
+    getCode(there, { address }),
+  ])
+  // Code that starts with 0xef is an EIP-7702 delegation, and that account has a key.
+  if (code && !code.startsWith('0xef') && !otherCode) {
+    throw unsafe(`${address} is a contract on the sending chain only. Choose another recipient.`)
+  }
+}
+
+export async function checkAcceptsEther(
+  there: Client,
+  payment: { from: Address; to: Address; value: bigint },
+): Promise<void> {
+  await ethCall(there, payment).catch((error: unknown) => {
+    if (!isRevert(error)) throw error
+    throw unsafe(`${payment.to} rejects ether on the other chain. Choose another recipient.`)
+  })
+}
+
+export function checkTokenRecipient(to: Address, contracts: Address[]): void {
+  if (contracts.some((contract) => isAddressEqual(contract, to))) {
+    throw unsafe(`${to} is a contract of the token or the bridge. Choose another recipient.`)
+  }
+}

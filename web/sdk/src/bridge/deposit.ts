@@ -1,0 +1,153 @@
+import { isAddressEqual, parseEventLogs, type Address, type Hash } from 'viem'
+import { gateAddress, type L1Client, type L2Client } from '../chain.js'
+import { AndeError } from '../errors.js'
+import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
+import { requestNode } from '../node.js'
+import { contractAt } from '../utils/contract.js'
+import { withSender } from '../utils/sender.js'
+import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
+import { findReceipt, secondsToFinality, waitWhileWaiting } from '../utils/status.js'
+import type { Status, WaitParameters } from '../utils/status.js'
+import { formatDuration } from '../utils/text.js'
+import { validAddress, validAmount } from '../utils/validate.js'
+import { checkAcceptsEther, checkDeposit, checkRecipient, checkRoute } from './checks.js'
+import { checkTokenRecipient, ENDED, type ForceParameter } from './checks.js'
+import { numberIn, parseMessage, validNumber } from './message.js'
+import type { Message, MessageId, RpcMessage } from './message.js'
+import { bridgeOf, getBridgeState } from './state.js'
+import { usablePair } from './tokens.js'
+
+export type TransferParameters = AccountParameter &
+  ForceParameter & {
+    /** Wei, or the token's smallest unit. */
+    amount: bigint
+    /** The recipient on the other chain. Defaults to the sender. */
+    to?: Address
+    /** The token's address on L1, in both directions. Omit it for ether. */
+    token?: Address
+  }
+
+export type DepositParameters = TransferParameters & ApprovalParameter & { l2Client: L2Client }
+
+/** Sends ether or tokens from L1 to the rollup. The forced queue's fee is added to the value. */
+export function deposit(client: SendingClient, parameters: DepositParameters): Promise<Hash> {
+  const { l2Client, token, force } = parameters
+  const targetChain = l2Client.chain
+  return withSender(client, targetChain.sourceId, parameters, async (sender) => {
+    const amount = validAmount('amount', parameters.amount)
+    const to = validAddress('to', parameters.to ?? sender.address)
+    const bridge = bridgeOf(client, targetChain)
+    await checkRoute(client, l2Client, bridge.address, force)
+    const state = await getBridgeState(client, { targetChain })
+    checkDeposit(state, force)
+    if (!force) await checkRecipient(client, l2Client, to)
+
+    if (token === undefined) {
+      // A small value is enough for the check, and the gate can always afford it.
+      if (!force) await checkAcceptsEther(l2Client, { from: gateAddress, to, value: 1n })
+      return sender.send({ ...bridge.encode('deposit', to), value: amount + state.fee })
+    }
+    const { l1Token, tokenBridge, l2Token } = await usablePair(client, { l2Client, token })
+    if (!force)
+      checkTokenRecipient(to, [l1Token, tokenBridge, l2Token, bridge.address, gateAddress])
+    await sender.approve(l1Token, tokenBridge, amount)
+    const call = contractAt(client, tokenBridgeAbi, tokenBridge).encode('deposit', to, amount)
+    return sender.send({ ...call, value: await bridge.read('fee') })
+  })
+}
+
+type Arrived = { number: bigint; message: Message; blockNumber: bigint; transactionHash: Hash }
+
+/** The status of ether, tokens or a message on the way from L1 to the rollup. */
+export type DepositStatus =
+  | Status<'waiting-for-l1' | 'reverted'>
+  | Status<'waiting-for-finality' | 'waiting-for-block' | 'bridge-ended', { number: bigint }>
+  | Status<'delivered' | 'rejected', Arrived>
+
+export type GetDepositStatusParameters = MessageId & { l2Client: L2Client }
+
+export async function getDepositStatus(
+  client: L1Client,
+  parameters: GetDepositStatusParameters,
+): Promise<DepositStatus> {
+  const { l2Client, hash } = parameters
+  const bridge = bridgeOf(client, l2Client.chain)
+  let number: bigint, l1Block: bigint | undefined
+  if (hash === undefined) {
+    number = validNumber(parameters.number)
+    if (number >= (await bridge.read('sent'))) {
+      throw new AndeError('invalid-input', `The bridge has no deposit ${number}. Check the number.`)
+    }
+  } else {
+    const receipt = await findReceipt(client, hash)
+    if (!receipt) {
+      const description = 'The transaction is not in an L1 block yet.'
+      return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
+    }
+    if (receipt.status !== 'success') {
+      const description = 'The L1 transaction reverted and deposited nothing. Send it again.'
+      return { status: 'reverted', description, seconds: null }
+    }
+    // Any contract can emit an event with the same signature.
+    const logs = receipt.logs.filter((log) => isAddressEqual(log.address, bridge.address))
+    number = numberIn(parseEventLogs({ abi: bridgeAbi, eventName: 'Sent', logs }), parameters)
+    l1Block = receipt.blockNumber
+  }
+
+  if (await bridge.read('hasEnded')) {
+    return { status: 'bridge-ended', description: ENDED, seconds: null, number }
+  }
+  type Response = {
+    message: RpcMessage
+    blockNumber: number | null
+    txHash: Hash
+    delivered: boolean
+  }
+  const found = await requestNode<Response | null>(l2Client, 'ande_getDeposit', `${number}`)
+  if (!found) {
+    const seconds = await secondsToFinality(client, l1Block)
+    const description = `It arrives when its L1 block is final, in about ${formatDuration(seconds)}.`
+    return { status: 'waiting-for-finality', description, seconds, number }
+  }
+  if (found.blockNumber === null) {
+    const description = 'It arrives in the next rollup block with space.'
+    const seconds = Math.ceil(l2Client.chain.blockTime / 1000)
+    return { status: 'waiting-for-block', description, seconds, number }
+  }
+  const arrived = {
+    seconds: null,
+    number,
+    message: parseMessage(found.message),
+    blockNumber: BigInt(found.blockNumber),
+    transactionHash: found.txHash,
+  }
+  return found.delivered
+    ? { status: 'delivered', description: `It arrived in block ${found.blockNumber}.`, ...arrived }
+    : {
+        status: 'rejected',
+        description: 'The recipient rejected it. Anyone can retry it.',
+        ...arrived,
+      }
+}
+
+export type WaitForDepositParameters = GetDepositStatusParameters & WaitParameters<DepositStatus>
+
+/** Waits until a deposit has arrived or cannot arrive. Check the status of the result. */
+export function waitForDeposit(
+  client: L1Client,
+  parameters: WaitForDepositParameters,
+): Promise<Exclude<DepositStatus, { status: `waiting-${string}` }>> {
+  return waitWhileWaiting(client, parameters, () => getDepositStatus(client, parameters))
+}
+
+export type RetryDepositParameters = AccountParameter & {
+  /** The `message` of the status `rejected`. */
+  message: Message
+}
+
+/** Delivers a deposit or message again that its recipient has rejected. Anyone may do so. */
+export function retryDeposit(client: L2Client, parameters: RetryDepositParameters): Promise<Hash> {
+  return withSender(client, client.chain.id, parameters, (sender) =>
+    sender.send(contractAt(client, gateAbi, gateAddress).encode('retry', parameters.message)),
+  )
+}

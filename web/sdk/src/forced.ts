@@ -1,0 +1,156 @@
+import { isAddressEqual, isHex, keccak256, parseEventLogs, parseTransaction, size } from 'viem'
+import type { Hash, Hex } from 'viem'
+import type { AndeChain, L1Client, L2Client } from './chain.js'
+import { AndeError } from './errors.js'
+import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
+import { requestNode } from './node.js'
+import { contractAt, l1Contract } from './utils/contract.js'
+import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
+import { findReceipt, secondsToFinality, waitWhileWaiting } from './utils/status.js'
+import type { Status, WaitParameters } from './utils/status.js'
+import { formatDate, formatDuration, printable } from './utils/text.js'
+import { invalid } from './utils/validate.js'
+
+const MAX_FORCED_BYTES = 32_768
+
+/** The owner can replace the coordinator, so the consensus contract is asked for the current one. */
+async function currentCoordinator(client: L1Client, chain: AndeChain) {
+  const address = await l1Contract(client, consensusAbi, chain, 'consensus').read('coordinator')
+  return contractAt(client, sequencerCoordinatorAbi, address)
+}
+
+export type ForcedQueue = {
+  /** The number of entries that no batch on L1 contains yet. */
+  waiting: number
+  /** The fee for the next entry, in wei. */
+  fee: bigint
+}
+
+export async function getForcedQueue(
+  client: L1Client,
+  { targetChain }: { targetChain: AndeChain },
+): Promise<ForcedQueue> {
+  const [head, tail, , fee] = await (
+    await currentCoordinator(client, targetChain)
+  ).read('forcedState')
+  return { waiting: Number(tail - head), fee }
+}
+
+export type ForceTransactionParameters = AccountParameter & {
+  targetChain: AndeChain
+  /** A signed transaction of the rollup. It needs no tip. */
+  serializedTransaction: Hex
+  /** Wei to pay, without refund. Defaults to the queue's fee plus a quarter, as the fee can rise. */
+  fee?: bigint
+}
+
+/** Queues a signed rollup transaction on L1, from where validators must include it. */
+export async function forceTransaction(
+  client: SendingClient,
+  parameters: ForceTransactionParameters,
+): Promise<Hash> {
+  const { targetChain, serializedTransaction } = parameters
+  checkTransaction(serializedTransaction, targetChain.id)
+  return withSender(client, targetChain.sourceId, parameters, async (sender) => {
+    const coordinator = await currentCoordinator(client, targetChain)
+    const value = parameters.fee ?? ((await coordinator.read('forcedState'))[3] * 5n) / 4n
+    return sender.send({ ...coordinator.encode('enqueueForced', serializedTransaction), value })
+  })
+}
+
+/** The queue accepts any bytes and keeps the fee, so this rejects what a block would skip. */
+function checkTransaction(serialized: Hex, chainId: number): void {
+  const reject = (expected: string, got: unknown) => invalid('serializedTransaction', expected, got)
+  if (!isHex(serialized)) throw reject('hex with the prefix 0x', serialized)
+  if (size(serialized) > MAX_FORCED_BYTES) {
+    throw reject(`at most ${MAX_FORCED_BYTES} bytes`, `${size(serialized)} bytes`)
+  }
+  let transaction
+  try {
+    transaction = parseTransaction(serialized)
+  } catch {
+    throw reject('a signed transaction', serialized)
+  }
+  if (!transaction.r) throw reject('signed', 'unsigned')
+  if (transaction.chainId !== undefined && transaction.chainId !== chainId) {
+    throw reject(`signed for chain ${chainId}`, `for chain ${transaction.chainId}`)
+  }
+}
+
+type Queued = {
+  /** The position in the forced queue. */
+  index: bigint
+  /** The hash of the rollup transaction. */
+  transactionHash: Hash
+  /** The Unix time from which L1 rejects batches that omit the transaction. */
+  deadline: number
+}
+
+export type ForcedStatus =
+  | Status<'waiting-for-l1' | 'reverted'>
+  | Status<'waiting-for-finality' | 'waiting-for-block', Queued>
+  | Status<'included', Queued & { blockNumber: bigint }>
+  | Status<'skipped', Queued & { blockNumber: bigint; reason: string }>
+
+export type GetForcedStatusParameters = {
+  l2Client: L2Client
+  /** The L1 transaction that queued the rollup transaction. */
+  hash: Hash
+}
+
+export async function getForcedStatus(
+  client: L1Client,
+  { l2Client, hash }: GetForcedStatusParameters,
+): Promise<ForcedStatus> {
+  const receipt = await findReceipt(client, hash)
+  if (!receipt) {
+    const description = 'The transaction is not in an L1 block yet.'
+    return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
+  }
+  if (receipt.status !== 'success') {
+    const description = 'The L1 transaction reverted and queued nothing. Send it again.'
+    return { status: 'reverted', description, seconds: null }
+  }
+  const { address } = await currentCoordinator(client, l2Client.chain)
+  const event = parseEventLogs({
+    abi: sequencerCoordinatorAbi,
+    eventName: 'ForcedEnqueued',
+    logs: receipt.logs,
+  }).find((log) => isAddressEqual(log.address, address))
+  if (!event) {
+    const message = `${hash} queued nothing at the coordinator ${address}. Check the hash.`
+    throw new AndeError('invalid-input', message)
+  }
+  const { index, rawTx, deadline } = event.args
+  const queued = { index, transactionHash: keccak256(rawTx), deadline: Number(deadline) }
+
+  type Response = { status: string; reason: string | null; blockNumber: number | null }
+  const found = await requestNode<Response | null>(l2Client, 'ande_forcedTransaction', `${index}`)
+  if (!found) {
+    const seconds = await secondsToFinality(client, receipt.blockNumber)
+    const description = `The L1 block becomes final in about ${formatDuration(seconds)}.`
+    return { status: 'waiting-for-finality', description, seconds, ...queued }
+  }
+  if (found.blockNumber === null) {
+    const description = `The next block with space includes it, by ${formatDate(deadline)} at the latest.`
+    const seconds = Math.ceil(l2Client.chain.blockTime / 1000)
+    return { status: 'waiting-for-block', description, seconds, ...queued }
+  }
+  const done = { ...queued, seconds: null, blockNumber: BigInt(found.blockNumber) }
+  if (found.status === 'included') {
+    return { status: 'included', description: `Block ${done.blockNumber} includes it.`, ...done }
+  }
+  const reason = printable(found.reason ?? 'unknown', 200)
+  const description = `Block ${done.blockNumber} skipped it: ${reason}. Correct it and sign again.`
+  return { status: 'skipped', description, reason, ...done }
+}
+
+export type WaitForForcedParameters = GetForcedStatusParameters & WaitParameters<ForcedStatus>
+
+/** Waits until a block has included or skipped a forced transaction. */
+export function waitForForcedTransaction(
+  client: L1Client,
+  parameters: WaitForForcedParameters,
+): Promise<Exclude<ForcedStatus, { status: `waiting-${string}` }>> {
+  return waitWhileWaiting(client, parameters, () => getForcedStatus(client, parameters))
+}

@@ -1,0 +1,154 @@
+import type { Address, Client, Hash, Hex } from 'viem'
+import { validInteger } from './utils/validate.js'
+
+/** Sends a request for one of the node's own methods, which `docs/openrpc.json` specifies. */
+export function requestNode<result>(
+  client: Client,
+  method: `ande_${string}`,
+  ...params: unknown[]
+): Promise<result> {
+  return client.request({ method, params } as never) as Promise<result>
+}
+
+/** The main fields of `ande_status`, under the node's names. */
+export type NodeStatus = {
+  mode: string
+  ready: boolean
+  draining: boolean
+  paused: boolean
+  warnings: string[]
+  chain: {
+    l2_chain_id: number
+    genesis_hash: Hash
+    block_time_ms: number
+    latest: number
+    safe: number
+    finalized: number
+  }
+  consensus: { phase: string; height: number; epoch: number; proposer: Address | null }
+  /** Is `null` on a chain that does not settle on L1. */
+  l1: {
+    up: boolean
+    latest: number
+    final: number
+    chain_id: number
+    consensus: Address
+    coordinator: Address
+    era: number
+    launched: boolean
+  } | null
+}
+
+export function getNodeStatus(client: Client): Promise<NodeStatus> {
+  return requestNode(client, 'ande_status')
+}
+
+/** The frozen validator set of an epoch. A weight is the stake in whole tokens. */
+export type ValidatorSet = {
+  era: number
+  epoch: number
+  startHeight: number
+  endHeight: number
+  rules: { mode: string; rotationInterval: number; windowsPerEpoch: number; timeoutBlocks: number }
+  /** A certificate needs more than this fraction of `totalWeight`. */
+  quorum: { num: number; den: number }
+  totalWeight: number
+  /** The number of members that may fail, heaviest first, before the chain stalls. */
+  faultTolerance: number
+  members: { id: number; signer: Address; weight: number }[]
+}
+
+/** Returns the set of an epoch, by default the current one, or `null` if it is not frozen yet. */
+export async function getValidatorSet(
+  client: Client,
+  { epoch }: { epoch?: number } = {},
+): Promise<ValidatorSet | null> {
+  const valid = epoch === undefined ? null : validInteger('epoch', epoch, 0)
+  return requestNode(client, 'ande_getValidators', valid)
+}
+
+export type ScheduleEntry = {
+  height: number
+  epoch: number
+  window: number
+  /** The number of proposers that were passed over in this window. */
+  skip: number
+  proposer: Address
+  validatorId: number
+}
+
+/** Returns the proposers of up to 1,000 heights, by default from the next height on. */
+export async function getSchedule(
+  client: Client,
+  { height, count = 1 }: { height?: number; count?: number } = {},
+): Promise<ScheduleEntry[]> {
+  const first = height === undefined ? null : validInteger('height', height, 1)
+  return requestNode(client, 'ande_getSchedule', first, validInteger('count', count, 1, 1_000))
+}
+
+export type Batch = {
+  index: number
+  batchHash: Hash
+  state: 'created' | 'submitted' | 'included' | 'finalized' | 'failed'
+  header: {
+    era: number
+    epoch: number
+    startHeight: number
+    endHeight: number
+    txCount: number
+    stateRoot: Hash
+  }
+  dataBytes: number
+  l1Tx: Hash | null
+  l1Block: number | null
+  createdAtMs: number
+  updatedAtMs: number
+}
+
+/** Returns up to 100 batches in ascending order, by default the newest 20. */
+export async function getBatches(
+  client: Client,
+  { from, count = 20 }: { from?: number; count?: number } = {},
+): Promise<Batch[]> {
+  validInteger('count', count, 1, 100)
+  if (from === undefined) {
+    const newest = await requestNode<Batch | null>(client, 'ande_getBatch', 'latest')
+    if (!newest) return []
+    from = Math.max(1, newest.index - count + 1)
+  }
+  return requestNode(client, 'ande_getBatches', validInteger('from', from, 1), count)
+}
+
+/** Amounts are in wei, and tips in wei per gas. */
+export type Fees = {
+  /** Is `null` while the chain has no tip floor. */
+  pricing: {
+    /** The lowest tip that a block may contain. */
+    floor: bigint
+    suggestedTip: bigint
+    /** The cost of a plain transfer. */
+    transferCost: bigint
+  } | null
+  /** The fund that receives the floor, and refunds the validators' L1 costs. */
+  fund: { available: bigint; debt: bigint; income: bigint; refunds: bigint } | null
+}
+
+type InHex<fields> = Record<keyof NonNullable<fields>, Hex> | null
+
+export async function getFees(client: Client): Promise<Fees> {
+  type Response = { pricing: InHex<Fees['pricing']>; fund: InHex<Fees['fund']> }
+  const { pricing, fund } = await requestNode<Response>(client, 'ande_getFees')
+  return {
+    pricing: pricing && {
+      floor: BigInt(pricing.floor),
+      suggestedTip: BigInt(pricing.suggestedTip),
+      transferCost: BigInt(pricing.transferCost),
+    },
+    fund: fund && {
+      available: BigInt(fund.available),
+      debt: BigInt(fund.debt),
+      income: BigInt(fund.income),
+      refunds: BigInt(fund.refunds),
+    },
+  }
+}

@@ -1,0 +1,112 @@
+import { erc20Abi, formatEther } from 'viem'
+import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
+import { parseAccount } from 'viem/accounts'
+import { getBalance, getChainId, sendTransaction, waitForTransactionReceipt } from 'viem/actions'
+import { AndeError, explainError } from '../errors.js'
+import { contractAt, ethCall, type Call } from './contract.js'
+import { validAddress } from './validate.js'
+
+/** A client that can send transactions. */
+export type SendingClient = Client<Transport, Chain | undefined, Account | undefined>
+
+export type AccountParameter = {
+  /** The sender. Defaults to the client's account. */
+  account?: Account | Address
+}
+
+export type ApprovalParameter = {
+  /** Is called before the wallet is asked for an ERC-20 approval, which is a separate transaction. */
+  onApproval?: (approval: { token: Address; spender: Address; amount: bigint }) => void
+}
+
+/** An account on a verified chain. */
+export type Sender = {
+  address: Address
+  /** Simulates a call, so that a revert costs nothing and is explained, and then sends it. */
+  send(call: Call): Promise<Hash>
+  /** Sends a call and waits until it has succeeded. */
+  confirm(call: Call): Promise<void>
+  /** Checks the token balance, and approves exactly `amount` unless the allowance covers it. */
+  approve(token: Address, spender: Address, amount: bigint): Promise<void>
+}
+
+/** Runs `action` after checking the client's account and network, and explains any error. */
+export async function withSender<result>(
+  client: SendingClient,
+  chainId: number | undefined,
+  parameters: AccountParameter & ApprovalParameter,
+  action: (sender: Sender) => Promise<result>,
+): Promise<result> {
+  try {
+    const given = parameters.account ?? client.account
+    if (!given || !client.chain) {
+      const message = 'Sending needs a client with a chain and an account. Set both on the client.'
+      throw new AndeError('invalid-input', message)
+    }
+    if (chainId === undefined) {
+      const message = 'The chain definition names no L1. Define the chain from network.json.'
+      throw new AndeError('missing-contract', message)
+    }
+    const connected = client.chain.id === chainId ? await getChainId(client) : client.chain.id
+    if (connected !== chainId) {
+      throw new AndeError(
+        'wrong-chain',
+        `The wallet is on chain ${connected}. Switch it to chain ${chainId} and try again.`,
+      )
+    }
+    return await action(senderOf(client, parseAccount(given), parameters))
+  } catch (error) {
+    throw explainError(error)
+  }
+}
+
+function senderOf(
+  client: SendingClient,
+  account: Account,
+  { onApproval }: ApprovalParameter,
+): Sender {
+  const address = validAddress('account', account.address)
+
+  async function send(call: Call): Promise<Hash> {
+    const balance = call.value ? await getBalance(client, { address }) : 0n
+    if (call.value && balance < call.value) {
+      throw new AndeError(
+        'insufficient-funds',
+        `${address} has ${formatEther(balance)} ETH, but needs ${formatEther(call.value)} ETH ` +
+          'plus gas. Use a lower amount, or add ether to the account.',
+      )
+    }
+    await ethCall(client, { ...call, from: address })
+    return sendTransaction(client, { ...call, account, chain: client.chain })
+  }
+
+  async function confirm(call: Call): Promise<void> {
+    const hash = await send(call)
+    const { status } = await waitForTransactionReceipt(client, { hash })
+    if (status !== 'success') {
+      throw new AndeError('reverted', `Transaction ${hash} reverted. Try again.`)
+    }
+  }
+
+  async function approve(token: Address, spender: Address, amount: bigint): Promise<void> {
+    const erc20 = contractAt(client, erc20Abi, token)
+    requireTokens(address, await erc20.read('balanceOf', address), amount)
+    const allowance = await erc20.read('allowance', address, spender)
+    if (allowance >= amount) return
+    // USDT rejects a change from one nonzero allowance to another.
+    for (const value of allowance ? [0n, amount] : [amount]) {
+      onApproval?.({ token, spender, amount: value })
+      await confirm(erc20.encode('approve', spender, value))
+    }
+  }
+
+  return { address, send, confirm, approve }
+}
+
+export function requireTokens(owner: Address, balance: bigint, amount: bigint): void {
+  if (balance >= amount) return
+  throw new AndeError(
+    'insufficient-funds',
+    `${owner} has too few tokens: ${balance} of ${amount} in the smallest unit. Use a lower amount.`,
+  )
+}

@@ -1,0 +1,94 @@
+import type { Client, Hash, TransactionReceipt } from 'viem'
+import { getBlock, getTransactionReceipt } from 'viem/actions'
+import { AndeError, causesOf, explainError } from '../errors.js'
+import { validHash, validInteger } from './validate.js'
+
+/** One member of a status union for each name. */
+export type Status<name extends string, details = unknown> = name extends unknown
+  ? { status: name } & Progress & details
+  : never
+
+type Progress = {
+  /** A sentence for users: what happens next, or what to do. */
+  description: string
+  /** The estimated wait until the user can act or the process ends; `null` if there is none. */
+  seconds: number | null
+}
+
+export type WaitParameters<status> = {
+  /** Milliseconds until the wait fails. By default it has no limit, because a wait can take days. */
+  timeout?: number
+  /** Milliseconds between requests. Defaults to the client's polling interval. */
+  pollingInterval?: number
+  signal?: AbortSignal
+  /** Is called with the first status and with every change. */
+  onStatus?: (status: status) => void
+}
+
+/** The number of consecutive outages that a wait survives. */
+const MAX_FAILURES = 10
+/** The longest pause between requests while the estimate says that nothing will change. */
+const MAX_PAUSE = 60_000
+
+/** Polls while the status starts with `waiting-`, and returns the first other status. */
+export async function waitWhileWaiting<status extends Status<string>>(
+  client: Client,
+  { timeout, pollingInterval = client.pollingInterval, signal, onStatus }: WaitParameters<status>,
+  read: () => Promise<status>,
+): Promise<Exclude<status, { status: `waiting-${string}` }>> {
+  validInteger('pollingInterval', pollingInterval, 1)
+  const deadline =
+    Date.now() + (timeout === undefined ? Infinity : validInteger('timeout', timeout, 0))
+  let [last, failures] = [undefined as status | undefined, 0]
+  for (;;) {
+    signal?.throwIfAborted()
+    const current = await read().catch((error: unknown) => {
+      const explained = explainError(error)
+      if (!last || explained.kind !== 'unreachable' || ++failures > MAX_FAILURES) throw explained
+    })
+    if (current) {
+      if (current.status !== last?.status) onStatus?.(current)
+      if (!current.status.startsWith('waiting-')) return current as never
+      ;[last, failures] = [current, 0]
+    }
+    const left = deadline - Date.now()
+    if (left <= 0) {
+      const message = `The wait timed out. Do not send the transaction again. ${last?.description}`
+      throw new AndeError('timeout', message)
+    }
+    // A hundredth of the estimate keeps a wait of days from sending a request every second.
+    const pause = Math.max(pollingInterval, Math.min((last?.seconds ?? 0) * 10, MAX_PAUSE))
+    await sleep(Math.min(pause, left), signal)
+  }
+}
+
+function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const wake = () => {
+      clearTimeout(timer)
+      signal?.removeEventListener('abort', wake)
+      resolve()
+    }
+    const timer = setTimeout(wake, signal?.aborted ? 0 : milliseconds)
+    signal?.addEventListener('abort', wake)
+  })
+}
+
+/** Returns a receipt, or `null` while the transaction is in no block. */
+export async function findReceipt(client: Client, hash: Hash): Promise<TransactionReceipt | null> {
+  try {
+    return await getTransactionReceipt(client, { hash: validHash('hash', hash) })
+  } catch (error) {
+    if (causesOf(error)[0]?.name === 'TransactionReceiptNotFoundError') return null
+    throw explainError(error)
+  }
+}
+
+/** Estimates the seconds until an L1 block is final, by default the latest block. */
+export async function secondsToFinality(client: Client, blockNumber?: bigint): Promise<number> {
+  const [block, final] = await Promise.all([
+    getBlock(client, blockNumber === undefined ? {} : { blockNumber }),
+    getBlock(client, { blockTag: 'finalized' }),
+  ])
+  return Math.max(0, Number(block.timestamp - final.timestamp))
+}
