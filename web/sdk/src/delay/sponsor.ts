@@ -1,0 +1,110 @@
+/** Reads and calls `AndeSponsor` on L1. */
+import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
+import { getChainId, readContract, simulateContract, writeContract } from 'viem/actions'
+import { explainError } from '../errors.js'
+import { sponsorAbi } from '../generated/abis.js'
+import type { ConsensusHeader } from '../light/certificate.js'
+import { L1Reader } from '../light/l1.js'
+import { DelayProofError, type DelayProofFailure } from './errors.js'
+import { type DelayProof, checkedProof } from './proof.js'
+import { type DelayContext, blockOf } from './verify.js'
+
+/** The errors with which the contract rejects a proof. */
+const REJECTIONS: Record<string, [DelayProofFailure, string]> = {
+  BadBlock: ['block', "The sponsor rejects the proof's block. Build the proof again."],
+  BadProof: ['block', "The sponsor rejects the proof's account. Build the proof again."],
+  BadVote: ['block', 'The sponsor rejects a vote. Check that the proof is for this chain.'],
+  QuorumNotReached: ['block', "The proof's votes are not a quorum. Build the proof again."],
+  WrongEra: ['block', 'The proof is of another era. Request new acceptances.'],
+  ProofExpired: ['expired', 'The proof has expired. Build a new one from the same acceptances.'],
+  BadAcceptance: ['acceptance', 'The sponsor rejects an acceptance. Build the proof again.'],
+  TooFewAcceptances: ['insufficient', 'The acceptances need more than a third of the stake.'],
+  Premature: ['premature', "The proof's block is too early. Build a proof with a later block."],
+  NonceNotNext: ['nonce', "The transaction's nonce is not the sender's next nonce."],
+  CannotPay: ['cannot-pay', 'The transaction cannot pay. Fund the sender or raise maxFeePerGas.'],
+  AlreadySponsored: ['repeated', 'The sponsor has already queued a transaction with this nonce.'],
+  FeeNotCovered: ['not-covered', "The sponsor cannot pay the queue's fee now. Pay it yourself."],
+}
+
+export interface SponsorParameters {
+  /** The address of `AndeSponsor` on L1. */
+  sponsor: Address
+  proof: DelayProof
+}
+
+/** Reads from L1 what `verifyDelayProof` needs for a proof: its validator set and the terms. */
+export async function getDelayContext(
+  l1: Client,
+  { sponsor, proof }: SponsorParameters,
+): Promise<DelayContext> {
+  const block = blockOf(checkedProof(proof))
+  return (await contextReader(l1, sponsor))(block)
+}
+
+/** Reads a sponsor's constants once. The returned function reads L1's latest state for a block. */
+export async function contextReader(
+  l1: Client,
+  sponsor: Address,
+): Promise<(block: ConsensusHeader) => Promise<DelayContext>> {
+  const contract = { address: sponsor, abi: sponsorAbi }
+  const [l1ChainId, consensus, terms] = await Promise.all([
+    getChainId(l1),
+    readContract(l1, { ...contract, functionName: 'consensus' }),
+    readContract(l1, { ...contract, functionName: 'terms' }),
+  ])
+  const reader = new L1Reader(l1, consensus)
+  return async ({ epoch }) => {
+    const view = await reader.latestView()
+    if (view.lastFrozenEpoch === undefined || epoch > view.lastFrozenEpoch) {
+      throw new DelayProofError(
+        'block',
+        `L1 has no validator set for epoch ${epoch}. The chain is halted, or the block is forged.`,
+      )
+    }
+    const [set, epochClosedAt] = await Promise.all([
+      reader.validatorSet(view, epoch),
+      reader.closedAt(view, epoch),
+    ])
+    return { l1ChainId, consensus, terms, set, timestamp: view.timestamp, epochClosedAt }
+  }
+}
+
+/**
+ * Submits a proof to the sponsor, which queues its transaction for forced inclusion and pays the
+ * queue's fee. The L1 account pays gas, and a surcharge if gas is very cheap. Returns the hash of the
+ * L1 transaction. The call is simulated first, so a rejected proof costs nothing.
+ */
+export async function forceWithProof<chain extends Chain | undefined>(
+  l1Wallet: Client<Transport, chain, Account>,
+  { sponsor, proof }: SponsorParameters,
+): Promise<Hash> {
+  const client = l1Wallet as Client<Transport, Chain, Account>
+  const contract = { address: sponsor, abi: sponsorAbi }
+  const args = [toContractProof(checkedProof(proof))] as const
+  const value = await readContract(client, { ...contract, functionName: 'maxSurcharge' })
+  const call = { ...contract, functionName: 'force', args, value } as const
+  await simulateContract(client, call).catch((error: unknown) => {
+    const explained = explainError(error)
+    const rejection = REJECTIONS[explained.contractError?.errorName ?? '']
+    throw rejection ? new DelayProofError(...rejection) : explained
+  })
+  return writeContract(client, { ...call, chain: client.chain ?? null })
+}
+
+/** The contract's form of a proof, which has the shared fields of the acceptances only once. */
+function toContractProof(proof: DelayProof) {
+  const [first] = proof.acceptances
+  if (!first) throw new DelayProofError('insufficient', 'The proof has no acceptances.')
+  return {
+    ...proof,
+    sender: first.sender,
+    nonce: BigInt(first.nonce),
+    maxFeePerGas: BigInt(first.maxFeePerGas),
+    maxCost: BigInt(first.maxCost),
+    acceptances: proof.acceptances.map(({ height, timestampMs, signature }) => ({
+      height: BigInt(height),
+      timestampMs: BigInt(timestampMs),
+      signature,
+    })),
+  }
+}

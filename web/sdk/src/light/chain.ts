@@ -1,0 +1,183 @@
+/** Decides which blocks belong to the chain, and which block is its head. */
+import { type Hash, numberToHex } from 'viem'
+import { Cache } from './cache.js'
+import {
+  type Certificate,
+  type ConsensusHeader,
+  parseCertificate,
+  verifyCertificate,
+} from './certificate.js'
+import { LightClientConfigError, VerificationError } from './errors.js'
+import type { L1Reader, L1View } from './l1.js'
+import * as parse from './parse.js'
+import { notSettled, settledHeader } from './settled.js'
+
+const CACHED_HEADERS = 1024
+
+export type BlockReference = 'latest' | 'safe' | 'finalized' | { height: bigint } | { hash: Hash }
+
+/** A block that is proven to belong to the chain. The genesis block has no time in milliseconds. */
+export interface ProvenBlock {
+  height: bigint
+  executionHash: Hash
+  timestampMs?: bigint
+}
+
+export class CertifiedChain {
+  readonly #rpc: parse.Rpc
+  readonly #l1: L1Reader
+  readonly #chainId: bigint
+  readonly #maxHeadAgeMs: number
+  readonly #certified = new Cache<void>(CACHED_HEADERS)
+  readonly #settled = new Cache<ConsensusHeader>(CACHED_HEADERS)
+  /** The highest verified block. A new era can lower the head, so each era starts afresh. */
+  #highest = { era: 0, height: 0n }
+
+  constructor(rpc: parse.Rpc, l1: L1Reader, chainId: number, maxHeadAgeMs: number) {
+    this.#rpc = rpc
+    this.#l1 = l1
+    this.#chainId = BigInt(chainId)
+    this.#maxHeadAgeMs = maxHeadAgeMs
+  }
+
+  /** The final state of L1, which must be that of the configured chain. */
+  async view(): Promise<L1View> {
+    const view = await this.#l1.view()
+    if (view.l2ChainId !== this.#chainId) {
+      throw new LightClientConfigError(
+        `The consensus contract belongs to chain ${view.l2ChainId}, not ${this.#chainId}. Check the options consensus and chainId.`,
+      )
+    }
+    return view
+  }
+
+  /** Returns a proven block, or `null` if the RPC denies a block that is not known to exist. */
+  async find(reference: BlockReference): Promise<ProvenBlock | null> {
+    const view = await this.view()
+    if (reference === 'latest') return this.#head(view)
+    if (reference === 'finalized') return this.#settledAt(view, view.tip.endHeight)
+    if (reference === 'safe')
+      return this.get({ height: (await this.#l1.latestView()).tip.endHeight })
+    const byHash = 'hash' in reference
+    if (byHash ? reference.hash === view.genesisHash : reference.height === 0n) return genesis(view)
+
+    const mustExist = !byHash && reference.height <= this.#knownHeight(view)
+    const id = byHash ? reference.hash : numberToHex(reference.height)
+    const response = await this.#rpc('ande_getCertificate', id)
+    if (response === null && !mustExist) return null
+    const certificate = parseCertificate(parse.required(response, `block ${id}`))
+    const { header } = certificate
+    if (byHash ? header.executionHash !== reference.hash : header.height !== reference.height) {
+      throw new VerificationError('mismatch', `The RPC returned another block than ${id}.`)
+    }
+    await this.#verify(view, certificate)
+    return header
+  }
+
+  /** Returns a proven block that must exist. */
+  async get(reference: BlockReference): Promise<ProvenBlock> {
+    const block = await this.find(reference)
+    if (!block)
+      throw new VerificationError('withheld', 'The RPC does not have the requested block.')
+    return block
+  }
+
+  async #head(view: L1View): Promise<ProvenBlock> {
+    // Blocks that concurrent requests verify in the meantime must not count against this response.
+    const known = this.#knownHeight(view)
+    const response = await this.#rpc('ande_getCertificate', 'latest')
+    const receivedAt = Date.now()
+    const certificate = parseCertificate(parse.required(response, 'a certified head'))
+    const { header } = certificate
+    await this.#verify(view, certificate)
+    const ageMs = receivedAt - Number(header.timestampMs)
+    if (Math.abs(ageMs) > this.#maxHeadAgeMs) {
+      throw new VerificationError(
+        'stale',
+        `The RPC's head ${header.height} is ${Math.abs(ageMs)} ms ${ageMs > 0 ? 'old' : 'in the future'}, and maxHeadAgeMs is ${this.#maxHeadAgeMs}.`,
+        'Check your clock and try another RPC endpoint. If the chain has stalled, read at the block tag "finalized".',
+      )
+    }
+    if (header.height < known) {
+      throw new VerificationError(
+        'behind',
+        `The RPC's head ${header.height} is below block ${known}, which is known to exist.`,
+      )
+    }
+    return header
+  }
+
+  #knownHeight({ era, tip }: L1View): bigint {
+    const seen = this.#highest.era === era ? this.#highest.height : 0n
+    return seen > tip.endHeight ? seen : tip.endHeight
+  }
+
+  async #verify(cachedView: L1View, certificate: Certificate): Promise<void> {
+    const { header } = certificate
+    const isAhead =
+      header.era > cachedView.era || header.epoch > (cachedView.lastFrozenEpoch ?? -1n)
+    const view = isAhead ? await this.#l1.refresh() : cachedView
+    const { era, height } = header
+    const isSettled = height <= view.tip.endHeight
+    if (era > view.era) {
+      throw new VerificationError(
+        'era',
+        `Block ${height} is in era ${era}, which L1 has not begun.`,
+      )
+    }
+    if (era < view.era && !isSettled) {
+      throw new VerificationError(
+        'era',
+        `Block ${height} of era ${era} was reorged out by a new era.`,
+      )
+    }
+    if (isSettled && !(await this.#canUseSignatures(view, certificate))) {
+      const settled = await this.#settledAt(view, height)
+      if (!('blockHash' in settled) || settled.blockHash !== header.blockHash)
+        throw notSettled(height)
+      return
+    }
+    await this.#certified.get(header.blockHash, () => this.#verifySignatures(view, certificate))
+    if (era > this.#highest.era || (era === this.#highest.era && height > this.#highest.height)) {
+      this.#highest = { era, height }
+    }
+  }
+
+  /**
+   * Signatures prove nothing in an ended era, whose last blocks were reorged out, or once the signers
+   * can no longer be slashed (a long-range attack). A node that was restored from L1 has none.
+   */
+  async #canUseSignatures(view: L1View, { header, signatures }: Certificate): Promise<boolean> {
+    if (header.era !== view.era || signatures.length === 0) return false
+    const closedAt = await this.#l1.closedAt(view, header.height / view.epochLength)
+    return closedAt === undefined || view.timestamp < closedAt + view.evidenceWindow
+  }
+
+  async #verifySignatures(view: L1View, certificate: Certificate): Promise<void> {
+    const { header } = certificate
+    const epoch = header.height / view.epochLength
+    if (view.lastFrozenEpoch === undefined || epoch > view.lastFrozenEpoch) {
+      throw new VerificationError(
+        'certificate',
+        `L1 has no final validator set for block ${header.height}.`,
+        "Check that l1Finality is the chain's setting, or use another RPC endpoint.",
+      )
+    }
+    await verifyCertificate(certificate, await this.#l1.validatorSet(view, epoch))
+    if (header.proposer !== (await this.#l1.proposer(view, header))) {
+      throw new VerificationError(
+        'certificate',
+        `Block ${header.height} is not certified: the schedule names another proposer.`,
+      )
+    }
+  }
+
+  async #settledAt(view: L1View, height: bigint): Promise<ConsensusHeader | ProvenBlock> {
+    if (height === 0n) return genesis(view)
+    return this.#settled.get(`${height}`, () => settledHeader(this.#rpc, this.#l1, view, height))
+  }
+}
+
+function genesis(view: L1View): ProvenBlock {
+  return { height: 0n, executionHash: view.genesisHash }
+}
