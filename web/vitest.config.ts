@@ -1,0 +1,41 @@
+import { fileURLToPath } from 'node:url'
+import { defineConfig } from 'vitest/config'
+
+const source = fileURLToPath(new URL('sdk/src', import.meta.url))
+
+export default defineConfig({
+  resolve: {
+    alias: [
+      { find: /^@ande\/sdk$/, replacement: `${source}/index.ts` },
+      { find: /^@ande\/sdk\/(\w+)$/, replacement: `${source}/$1/index.ts` },
+    ],
+  },
+  test: {
+    globalSetup: 'test-support/generate.ts',
+    projects: [
+      {
+        extends: true,
+        test: {
+          name: 'unit',
+          include: ['**/*.test.ts'],
+          exclude: ['**/node_modules', '**/*.live.*'],
+        },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'live',
+          include: ['**/*.live.test.ts'],
+          globalSetup: 'test-support/global-setup.ts',
+          testTimeout: 300_000,
+          hookTimeout: 300_000,
+          // Live tests mostly wait for blocks, so they need not be limited to the number of cores.
+          maxWorkers: 6,
+          maxConcurrency: 12,
+          sequence: { groupOrder: 1 },
+          expect: { poll: { timeout: 120_000, interval: 500 } },
+        },
+      },
+    ],
+  },
+})
