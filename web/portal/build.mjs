@@ -2,6 +2,8 @@
 import { cp, readFile, readdir, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
+// The bundle takes the SDK from its source (see tsconfig.json), which needs the generated ABIs.
+import '../sdk/scripts/generate.mjs'
 
 const root = import.meta.dirname
 const dist = resolve(process.argv[2] ?? join(root, 'dist'))

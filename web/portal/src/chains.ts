@@ -1,0 +1,68 @@
+import {
+  chainFromNode,
+  consensusAbi,
+  defineAndeChain,
+  explainError,
+  getL1Contract,
+} from '@ande/sdk'
+import type { AndeChain } from '@ande/sdk'
+import { type Address, type Chain, createClient } from 'viem'
+import { getChainId, readContract } from 'viem/actions'
+import type { Config } from './config.ts'
+import { L1_ENDPOINT, NODE, endpoint, transportOf, unreachable } from './transports.ts'
+
+const L1_NAMES: Record<number, string> = { 1: 'Ethereum', 560048: 'Hoodi', 11155111: 'Sepolia' }
+/** Only a node knows the block time. Without one, the default of `network.toml` stands in. */
+const DEFAULT_BLOCK_TIME = 2_000
+/** The interval at which the portal asks L1 for a receipt is derived from this. */
+const L1_BLOCK_TIME = 4_000
+
+export function contractOf(chain: AndeChain, name: string): Address | undefined {
+  return chain.contracts?.[name] && getL1Contract(chain, name).address
+}
+
+/** Defines the rollup as its node reports it. The contracts of `portal.json` take precedence. */
+async function fromNode({ name, rpc, contracts }: Config): Promise<AndeChain> {
+  const chain = await chainFromNode(rpc, { name })
+  if (chain.sourceId === undefined) return chain
+  const reported = {
+    consensus: contractOf(chain, 'consensus'),
+    bridge: contractOf(chain, 'bridge'),
+  }
+  const l1 = { chainId: chain.sourceId, contracts: { ...reported, ...contracts } }
+  return defineAndeChain({ id: chain.id, blockTime: chain.blockTime, name, rpcUrl: rpc, l1 })
+}
+
+/** Defines the rollup without its node, because forcing and staking need only L1. */
+async function fromL1({ name, rpc, l1Rpc, contracts }: Config): Promise<AndeChain | undefined> {
+  if (!l1Rpc || !contracts.consensus) return undefined
+  const transport = transportOf(endpoint(L1_ENDPOINT, l1Rpc))
+  const client = createClient({ transport, ccipRead: false })
+  const consensus = { address: contracts.consensus, abi: consensusAbi }
+  const id = Number(await readContract(client, { ...consensus, functionName: 'l2ChainId' }))
+  const l1 = { chainId: await getChainId(client), contracts }
+  return defineAndeChain({ id, blockTime: DEFAULT_BLOCK_TIME, name, rpcUrl: rpc, l1 })
+}
+
+export async function defineRollup(config: Config): Promise<AndeChain> {
+  try {
+    return await fromNode(config)
+  } catch (error) {
+    if (explainError(error).kind !== 'unreachable') throw error
+    const chain = await fromL1(config).catch(() => undefined)
+    if (!chain) throw unreachable(NODE, config.rpc, error)
+    return chain
+  }
+}
+
+/** Defines the settlement chain (L1). Its ID is 0 if the rollup has none. */
+export function defineL1(rollup: AndeChain, { l1Rpc }: Config): Chain {
+  const id = rollup.sourceId ?? 0
+  return {
+    id,
+    name: L1_NAMES[id] ?? 'L1',
+    blockTime: L1_BLOCK_TIME,
+    nativeCurrency: rollup.nativeCurrency,
+    rpcUrls: { default: { http: l1Rpc ? [l1Rpc] : [] } },
+  }
+}

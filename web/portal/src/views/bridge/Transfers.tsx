@@ -1,0 +1,150 @@
+import { claimWithdrawal, getDepositStatus, getWithdrawalStatus, retryDeposit } from '@ande/sdk'
+import type { DepositStatus, MessageId, WithdrawalStatus } from '@ande/sdk'
+import type { JSX } from 'preact'
+import type { Address } from 'viem'
+import { ETHER, amount, date } from '../../format.ts'
+import { useAction } from '../../hooks/action.ts'
+import { useL1Poll } from '../../hooks/l1.ts'
+import type { Remembered } from '../../hooks/remembered.ts'
+import { type Portal, usePortal } from '../../portal.ts'
+import { Button } from '../../ui/controls.tsx'
+import { Hex } from '../../ui/Hex.tsx'
+import { Icon } from '../../ui/Icon.tsx'
+import { Empty } from '../../ui/layout.tsx'
+import { Outcome } from '../../ui/Notice.tsx'
+import { Pending } from '../../ui/Pending.tsx'
+import { SearchResults } from '../../ui/SearchResults.tsx'
+import { type Journey, JourneyBadge, Timeline } from '../../ui/Timeline.tsx'
+import { confirmed } from '../../wallet/signer.ts'
+import { depositJourney, journeyInterval, withdrawalJourney } from '../journeys.ts'
+import { type Entry, useHistory } from './history.ts'
+import type { Token, Tokens } from './tokens.ts'
+
+type Progress = { status: DepositStatus | WithdrawalStatus; journey: Journey }
+
+async function readProgress({ l1, l2: l2Client }: Portal, entry: Entry): Promise<Progress> {
+  async function read(id: MessageId): Promise<Progress> {
+    if (entry.direction === 'deposit') {
+      const status = await getDepositStatus(l1, { l2Client, ...id })
+      return { status, journey: depositJourney(status) }
+    }
+    const status = await getWithdrawalStatus(l1, { l2Client, ...id })
+    return { status, journey: withdrawalJourney(status) }
+  }
+  const { hash, number } = entry
+  const progress = await read({ hash })
+  // A transaction can send several transfers, and an endpoint can forget an old receipt.
+  const isOther = !('number' in progress.status) || progress.status.number !== number
+  return number !== undefined && isOther ? read({ number }) : progress
+}
+
+const REMEDIES: Partial<Record<Progress['status']['status'], string>> = {
+  'ready-to-claim': 'Claim',
+  'ready-to-collect': 'Collect',
+  rejected: 'Retry',
+}
+
+type ItemProps = { entry: Entry; token?: Token; onForget(): void }
+
+function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
+  const portal = usePortal()
+  const { l1, l2, account } = portal
+  const action = useAction()
+  const progress = useL1Poll(
+    () => readProgress(portal, entry),
+    [],
+    ({ journey }) => journeyInterval(journey),
+  )
+  const { status, journey } = progress.data ?? {}
+  const isDeposit = entry.direction === 'deposit'
+  const unit = entry.token ? (token ?? { symbol: 'token units', decimals: 0 }) : ETHER
+  const title = `${isDeposit ? 'Deposit' : 'Withdrawal'} of ${amount(BigInt(entry.amount), unit)}`
+
+  const complete = () =>
+    action.run(async (report) => {
+      const signers = await portal.signers(report)
+      if (status?.status === 'rejected') {
+        await confirmed(l2, retryDeposit(signers.l2, { message: status.message }))
+      } else if (status && 'number' in status) {
+        await confirmed(l1, claimWithdrawal(signers.l1, { l2Client: l2, number: status.number }))
+      }
+      return 'Your transaction is confirmed.'
+    })
+
+  const remedy = status && REMEDIES[status.status]
+  // The wallet may have dropped or replaced a transaction that no log shows.
+  const canForget = entry.number === undefined && journey?.current === 0
+  return (
+    <li class="stack" aria-label={title}>
+      <div class="card-head">
+        <h3 class="row">
+          <Icon name={isDeposit ? 'in' : 'out'} />
+          <bdi>{title}</bdi>
+        </h3>
+        <JourneyBadge journey={journey} />
+      </div>
+      {journey && <Timeline journey={journey} />}
+      {progress.error ? <Pending of={progress} /> : null}
+      {status && 'debt' in status && (
+        <p class="muted">The bridge still owes the recipient {amount(status.debt.owed, unit)}.</p>
+      )}
+      {remedy && (
+        <Button busy={action.busy} onClick={complete}>
+          {remedy}
+        </Button>
+      )}
+      <Outcome state={action.state} />
+      <small class="meta">
+        {entry.time && <span>{date(entry.time)}</span>}
+        <span>
+          Transaction <Hex value={entry.hash} />
+        </span>
+        {entry.token && (
+          <span>
+            Token <Hex value={entry.token} />
+          </span>
+        )}
+        {entry.to !== account && (
+          <span>
+            To <Hex value={entry.to} />
+          </span>
+        )}
+        {canForget && (
+          <button type="button" class="link" onClick={onForget}>
+            Hide
+          </button>
+        )}
+      </small>
+    </li>
+  )
+}
+
+/** Keeps an entry's key when its log replaces the browser's memory of it. */
+function keyOf(entry: Entry, entries: Entry[]): string {
+  return `${entry.hash}:${entries.filter(({ hash }) => hash === entry.hash).indexOf(entry)}`
+}
+
+type Props = { account: Address; tokens: Tokens; sent: Remembered<Entry> }
+
+export function Transfers({ account, tokens, sent }: Props): JSX.Element {
+  const known = tokens.data ?? []
+  const addresses = known.map(({ l1Token }) => l1Token)
+  const history = useHistory(account, addresses, sent.items)
+  const empty = <Empty icon="bridge">Your deposits and withdrawals will appear here.</Empty>
+  return (
+    <SearchResults search={history} empty={empty}>
+      {(entries) => (
+        <ul class="entries">
+          {entries.map((entry) => (
+            <TransferItem
+              key={keyOf(entry, entries)}
+              entry={entry}
+              token={known.find(({ l1Token }) => l1Token === entry.token)}
+              onForget={() => sent.remove(entry)}
+            />
+          ))}
+        </ul>
+      )}
+    </SearchResults>
+  )
+}

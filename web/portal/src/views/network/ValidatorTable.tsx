@@ -1,0 +1,45 @@
+import type { Validator } from '@ande/sdk'
+import type { JSX } from 'preact'
+import { amount, plain } from '../../format.ts'
+import { useL1Poll } from '../../hooks/l1.ts'
+import { usePortal } from '../../portal.ts'
+import { Hex } from '../../ui/Hex.tsx'
+import { Badge, Card, Table, type Tone } from '../../ui/layout.tsx'
+import { Pending } from '../../ui/Pending.tsx'
+import { L1Prompt } from '../../wallet/prompts.tsx'
+import { readRegistry } from '../validators.ts'
+
+const INTERVAL_MS = 60_000
+
+const STATES: Record<Validator['status'], [Tone, string]> = {
+  active: ['success', 'Active'],
+  jailed: ['warning', 'Jailed'],
+  exiting: ['neutral', 'Exiting'],
+  exited: ['neutral', 'Exited'],
+  tombstoned: ['error', 'Slashed'],
+}
+
+export function ValidatorTable(): JSX.Element {
+  const { l1, chain, canReadL1 } = usePortal()
+  const polled = useL1Poll(() => readRegistry(l1, chain), [], INTERVAL_MS)
+  const registry = polled.data
+  return (
+    <Card title="Registered validators" aside={<small>Read from L1</small>}>
+      {canReadL1 ? <Pending of={polled} /> : <L1Prompt />}
+      {registry && (
+        <Table
+          caption="Registered validators"
+          columns={['Validator', 'Status', 'Stake', 'Owner', 'Endpoint']}
+          rows={registry.validators.map(({ id, status, stake, owner, endpoint }) => [
+            id,
+            <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>,
+            amount(stake, registry.unit),
+            <Hex value={owner} />,
+            // The validator chooses this text, so it is not a link.
+            <bdi>{plain(endpoint, 80)}</bdi>,
+          ])}
+        />
+      )}
+    </Card>
+  )
+}
