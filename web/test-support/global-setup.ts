@@ -15,7 +15,9 @@ export default async function setup(
     project.provide('devnetDir', process.env.DEVNET_DIR)
     return
   }
-  const { dir, stop } = await startDevnet({ validators: 4 })
+  // For proofs of delay, proposers leave out the senders whose address begins with 0xce.
+  const env = { ANDE_FAILPOINT: 'censor-senders:corrupt' }
+  const { dir, stop } = await startDevnet({ validators: 4, env })
   project.provide('devnetDir', dir)
   return stop
 }

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
 export const BLOCK_TIME = 200
-export const repository = fileURLToPath(new URL('..', new URL('..', import.meta.url)))
+export const repository = fileURLToPath(new URL('../..', import.meta.url))
 export const andeBinary = resolve(repository, process.env.DEVNET_BIN ?? 'target/debug', 'ande')
 
 const START_TIMEOUT = 240_000
@@ -20,7 +20,7 @@ const OFFSETS = 10
 /**
  * Starts a devnet with short epochs in a temporary directory, and waits until it is healthy.
  *
- * @param {{ validators: number, attesters?: number, env?: Record<string, string> }} options
+ * @param {{ validators: number, attesters?: number, epochWindows?: number, env?: Record<string, string> }} options
  * @returns {Promise<{ dir: string, stop: () => Promise<void> }>}
  */
 export async function startDevnet(options) {
@@ -37,7 +37,7 @@ export async function startDevnet(options) {
   }
 }
 
-async function start({ validators, attesters = 1, env }, offset) {
+async function start({ validators, attesters = 1, epochWindows = 4, env }, offset) {
   const dir = mkdtempSync(join(tmpdir(), 'ande-web-'))
   const flags = {
     dir,
@@ -47,7 +47,7 @@ async function start({ validators, attesters = 1, env }, offset) {
     'block-time': `${BLOCK_TIME}ms`,
     'l1-chain-id': 900,
     rotation: 10,
-    'epoch-windows': 4,
+    'epoch-windows': epochWindows,
     // This ends the devnet even if the test runner is killed.
     'exit-after': '3600s',
   }

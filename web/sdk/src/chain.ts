@@ -1,6 +1,6 @@
 import { createClient, http } from 'viem'
 import type { Account, Address, Chain, ChainContract, ChainFees, Client, Transport } from 'viem'
-import { estimateMaxPriorityFeePerGas, getCode, readContract } from 'viem/actions'
+import { estimateMaxPriorityFeePerGas, getBlock, getCode, readContract } from 'viem/actions'
 import { AndeError, explainError } from './errors.js'
 import { gateAbi } from './generated/abis.js'
 import { getNodeStatus } from './node.js'
@@ -49,8 +49,9 @@ const fees: ChainFees<undefined> = {
     if (type !== 'eip1559') return null
     const maxPriorityFeePerGas =
       request?.maxPriorityFeePerGas ?? (await estimateMaxPriorityFeePerGas(client))
-    const maxFeePerGas =
-      request?.maxFeePerGas ?? 2n * (block.baseFeePerGas ?? 0n) + maxPriorityFeePerGas
+    // Despite its type, the block is missing when an application calls `estimateFeesPerGas`.
+    const { baseFeePerGas } = block ?? (await getBlock(client))
+    const maxFeePerGas = request?.maxFeePerGas ?? 2n * (baseFeePerGas ?? 0n) + maxPriorityFeePerGas
     return { maxFeePerGas, maxPriorityFeePerGas }
   },
 }
@@ -169,11 +170,15 @@ export async function chainFromNode(
   }
 }
 
+export function findL1Contract(chain: AndeChain, name: string): ChainContract | undefined {
+  const bySource = chain.contracts?.[name] as Record<number, ChainContract> | undefined
+  return chain.sourceId === undefined ? undefined : bySource?.[chain.sourceId]
+}
+
 /** Returns one of the chain's L1 contracts by its name in `network.json`. */
 export function getL1Contract(chain: AndeChain, name: string): ChainContract {
   if (!chain) throw invalid('The rollup chain', 'a definition such as chainFromNode returns', chain)
-  const bySource = chain.contracts?.[name] as Record<number, ChainContract> | undefined
-  const contract = chain.sourceId === undefined ? undefined : bySource?.[chain.sourceId]
+  const contract = findL1Contract(chain, name)
   if (contract) return contract
   throw new AndeError(
     'missing-contract',

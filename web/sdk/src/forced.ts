@@ -1,11 +1,11 @@
 import { isAddressEqual, isHex, keccak256, parseEventLogs, parseTransaction, size } from 'viem'
 import type { Hash, Hex } from 'viem'
-import type { AndeChain, L1Client, L2Client } from './chain.js'
+import { findL1Contract, type AndeChain, type L1Client, type L2Client } from './chain.js'
 import { AndeError } from './errors.js'
 import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
 import { requestNode } from './node.js'
 import { contractAt, l1Contract } from './utils/contract.js'
-import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
+import { withSender, type SenderParameters, type SendingClient } from './utils/sender.js'
 import { findReceipt, secondsToFinality, waitWhileWaiting } from './utils/status.js'
 import type { Status, WaitParameters } from './utils/status.js'
 import { formatDate, formatDuration, printable } from './utils/text.js'
@@ -17,6 +17,11 @@ const MAX_FORCED_BYTES = 32_768
 async function currentCoordinator(client: L1Client, chain: AndeChain) {
   const address = await l1Contract(client, consensusAbi, chain, 'consensus').read('coordinator')
   return contractAt(client, sequencerCoordinatorAbi, address)
+}
+
+/** Adds a quarter to the queue's fee, which rises by a 64th with each entry that lands first. */
+export function withFeeMargin(fee: bigint): bigint {
+  return (fee * 5n) / 4n
 }
 
 export type ForcedQueue = {
@@ -36,7 +41,7 @@ export async function getForcedQueue(
   return { waiting: Number(tail - head), fee }
 }
 
-export type ForceTransactionParameters = AccountParameter & {
+export type ForceTransactionParameters = SenderParameters & {
   targetChain: AndeChain
   /** A signed transaction of the rollup. It needs no tip. */
   serializedTransaction: Hex
@@ -53,7 +58,7 @@ export async function forceTransaction(
   checkTransaction(serializedTransaction, targetChain.id)
   return withSender(client, targetChain.sourceId, parameters, async (sender) => {
     const coordinator = await currentCoordinator(client, targetChain)
-    const value = parameters.fee ?? ((await coordinator.read('forcedState'))[3] * 5n) / 4n
+    const value = parameters.fee ?? withFeeMargin((await coordinator.read('forcedState'))[3])
     return sender.send({ ...coordinator.encode('enqueueForced', serializedTransaction), value })
   })
 }
@@ -112,11 +117,13 @@ export async function getForcedStatus(
     return { status: 'reverted', description, seconds: null }
   }
   const { address } = await currentCoordinator(client, l2Client.chain)
+  // A replaced coordinator hands its entries over under the same indices.
+  const original = findL1Contract(l2Client.chain, 'coordinator')?.address ?? address
   const event = parseEventLogs({
     abi: sequencerCoordinatorAbi,
     eventName: 'ForcedEnqueued',
     logs: receipt.logs,
-  }).find((log) => isAddressEqual(log.address, address))
+  }).find((log) => [address, original].some((it) => isAddressEqual(it, log.address)))
   if (!event) {
     const message = `${hash} queued nothing at the coordinator ${address}. Check the hash.`
     throw new AndeError('invalid-input', message)

@@ -1,11 +1,12 @@
 import { isAddressEqual, parseEventLogs, type Address, type Hash } from 'viem'
 import { gateAddress, type L1Client, type L2Client } from '../chain.js'
 import { AndeError } from '../errors.js'
+import { withFeeMargin } from '../forced.js'
 import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
 import { contractAt } from '../utils/contract.js'
 import { withSender } from '../utils/sender.js'
-import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
+import type { SenderParameters, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import { findReceipt, secondsToFinality, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
 import { formatDuration } from '../utils/text.js'
@@ -17,7 +18,7 @@ import type { Message, MessageId, RpcMessage } from './message.js'
 import { bridgeOf, getBridgeState } from './state.js'
 import { usablePair } from './tokens.js'
 
-export type TransferParameters = AccountParameter &
+export type TransferParameters = SenderParameters &
   ForceParameter & {
     /** Wei, or the token's smallest unit. */
     amount: bigint
@@ -52,7 +53,7 @@ export function deposit(client: SendingClient, parameters: DepositParameters): P
       checkTokenRecipient(to, [l1Token, tokenBridge, l2Token, bridge.address, gateAddress])
     await sender.approve(l1Token, tokenBridge, amount)
     const call = contractAt(client, tokenBridgeAbi, tokenBridge).encode('deposit', to, amount)
-    return sender.send({ ...call, value: await bridge.read('fee') })
+    return sender.send({ ...call, value: withFeeMargin(await bridge.read('fee')) })
   })
 }
 
@@ -140,7 +141,7 @@ export function waitForDeposit(
   return waitWhileWaiting(client, parameters, () => getDepositStatus(client, parameters))
 }
 
-export type RetryDepositParameters = AccountParameter & {
+export type RetryDepositParameters = SenderParameters & {
   /** The `message` of the status `rejected`. */
   message: Message
 }

@@ -1,9 +1,10 @@
 import { isHex, size, type Address, type Client, type Hash, type Hex } from 'viem'
 import { getCode } from 'viem/actions'
 import { gateAddress, type L1Client, type L2Client } from '../chain.js'
+import { withFeeMargin } from '../forced.js'
 import { gateAbi } from '../generated/abis.js'
 import { contractAt } from '../utils/contract.js'
-import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
+import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
 import { invalid, validAddress } from '../utils/validate.js'
 import { checkDeposit, checkRoute, checkWithdrawal, unsafe, type ForceParameter } from './checks.js'
 import { interoperableAddress } from './message.js'
@@ -14,7 +15,7 @@ const MAX_PAYLOAD_BYTES = 8_192
 /** Covers the calldata, the event data and the hashing of one byte of a payload. */
 const GAS_PER_BYTE = 80n
 
-export type MessageParameters = AccountParameter &
+export type MessageParameters = SenderParameters &
   ForceParameter & {
     /** A contract on the other chain that implements `receiveMessage` of ERC-7786. */
     to: Address
@@ -49,7 +50,7 @@ export function sendMessageToL2(
     const state = await getBridgeState(client, { targetChain })
     checkDeposit(state, force)
     const call = bridge.encode('sendMessage', interoperableAddress(targetChain.id, to), payload, [])
-    return sender.send({ ...call, value: state.fee })
+    return sender.send({ ...call, value: withFeeMargin(state.fee) })
   })
 }
 

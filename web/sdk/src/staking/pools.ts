@@ -9,7 +9,7 @@ import { poolAbi, poolFactoryAbi, poolFactoryAddress } from '../generated/abis.j
 import { chainTime, contractAt, ethCall, unlessReverted } from '../utils/contract.js'
 import { searchLogs, type Page, type SearchParameters } from '../utils/logs.js'
 import { withSender } from '../utils/sender.js'
-import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
+import type { SenderParameters, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import type { Status } from '../utils/status.js'
 import { formatDate } from '../utils/text.js'
 import { validAddress, validAmount } from '../utils/validate.js'
@@ -155,7 +155,7 @@ async function poolIn(stage: Pool['status'], client: L1Client, parameters: PoolP
   throw new AndeError('not-possible', `The pool is not ${stage}. ${pool.description}`)
 }
 
-export type DepositToPoolParameters = AccountParameter &
+export type DepositToPoolParameters = SenderParameters &
   ApprovalParameter &
   PoolParameters & { amount: bigint }
 
@@ -176,18 +176,18 @@ export function depositToPool(
   })
 }
 
-export type EndPoolParameters = AccountParameter & PoolParameters & ForceParameter
+export type EndPoolParameters = SenderParameters & PoolParameters & ForceParameter
 
 /** Cancels an open pool or starts the unbonding. Before `exitTime`, only the operator may do so. */
 export function endPool(client: SendingClient, parameters: EndPoolParameters): Promise<Hash> {
   return withSender(client, parameters.targetChain.sourceId, parameters, async (sender) => {
     const { address, validator } = await getPool(client, parameters)
-    if (validator?.status === 'active') await checkNotLastValidator(client, parameters)
+    if (validator) await checkNotLastValidator(client, parameters, validator)
     return sender.send(contractAt(client, poolAbi, address).encode('exit'))
   })
 }
 
-export type RedeemFromPoolParameters = AccountParameter &
+export type RedeemFromPoolParameters = SenderParameters &
   PoolParameters & {
     /** Reward tokens to redeem besides the stake token. */
     tokens?: readonly Address[]

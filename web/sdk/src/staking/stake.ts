@@ -4,20 +4,20 @@ import type { TargetChainParameter } from '../bridge/state.js'
 import { AndeError } from '../errors.js'
 import { chainTime } from '../utils/contract.js'
 import { withSender } from '../utils/sender.js'
-import type { AccountParameter, ApprovalParameter, Sender, SendingClient } from '../utils/sender.js'
+import type { SenderParameters, ApprovalParameter, Sender, SendingClient } from '../utils/sender.js'
 import { validAmount, validHash, validUrl } from '../utils/validate.js'
-import { consensusOf, getStakeStatus } from './validators.js'
+import { consensusOf, getStakeStatus, getValidators, type Validator } from './validators.js'
 
 /** Seconds for which the voting key's consent to a registration is valid. */
 const CONSENT_TIME = 3_600
 
-export type StakeParameters = AccountParameter & TargetChainParameter
+export type StakeParameters = SenderParameters & TargetChainParameter
 
 export type RegisterValidatorParameters = StakeParameters &
   ApprovalParameter & {
     /** The stake in the token's smallest unit. */
     stake: bigint
-    /** The node ID, as `ande keys inspect` prints it. */
+    /** The node ID, which the node's `/status` shows. */
     nodeId: Hash
     /** The URL at which other nodes reach the validator's JSON-RPC port. */
     endpoint: string
@@ -96,9 +96,17 @@ export function addStake(client: SendingClient, parameters: AddStakeParameters):
 export async function checkNotLastValidator(
   client: SendingClient,
   { targetChain, force }: TargetChainParameter & ForceParameter,
+  own: Validator,
 ): Promise<void> {
-  if (!force && (await consensusOf(client, targetChain).read('getActiveValidatorsCount')) <= 1n) {
-    throw unsafe('The chain would stall without its last validator. Register another one first.')
+  if (force || own.status !== 'active') return
+  if (!(await consensusOf(client, targetChain).read('launched'))) return
+  for (let fromId = 1; ;) {
+    const page = await getValidators(client, { targetChain, fromId })
+    if (page.some(({ id, status }) => id !== own.id && status === 'active')) return
+    if (page.length === 0) {
+      throw unsafe('The chain would stall without its last validator. Register another one first.')
+    }
+    fromId += page.length
   }
 }
 
@@ -111,8 +119,8 @@ export function exitValidator(
 ): Promise<Hash> {
   const { targetChain } = parameters
   return withSender(client, targetChain.sourceId, parameters, async (sender) => {
-    const { status, validator } = await ownStake(client, parameters, sender)
-    if (status === 'active') await checkNotLastValidator(client, parameters)
+    const { validator } = await ownStake(client, parameters, sender)
+    await checkNotLastValidator(client, parameters, validator)
     return sender.send(consensusOf(client, targetChain).encode('requestExit', validator.id))
   })
 }

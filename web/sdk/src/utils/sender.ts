@@ -1,17 +1,31 @@
 import { erc20Abi, formatEther } from 'viem'
 import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
 import { parseAccount } from 'viem/accounts'
-import { getBalance, getChainId, sendTransaction, waitForTransactionReceipt } from 'viem/actions'
+import {
+  estimateGas,
+  getBalance,
+  getChainId,
+  sendTransaction,
+  waitForTransactionReceipt,
+} from 'viem/actions'
 import { AndeError, explainError } from '../errors.js'
 import { contractAt, ethCall, type Call } from './contract.js'
 import { validAddress } from './validate.js'
 
+/**
+ * Gas above the estimate. Another user's transaction can make ours write further storage slots, for
+ * example by entering the forced queue first. Unused gas is not charged.
+ */
+const GAS_MARGIN = 100_000n
+
 /** A client that can send transactions. */
 export type SendingClient = Client<Transport, Chain | undefined, Account | undefined>
 
-export type AccountParameter = {
+export type SenderParameters = {
   /** The sender. Defaults to the client's account. */
   account?: Account | Address
+  maxFeePerGas?: bigint
+  maxPriorityFeePerGas?: bigint
 }
 
 export type ApprovalParameter = {
@@ -34,7 +48,7 @@ export type Sender = {
 export async function withSender<result>(
   client: SendingClient,
   chainId: number | undefined,
-  parameters: AccountParameter & ApprovalParameter,
+  parameters: SenderParameters & ApprovalParameter,
   action: (sender: Sender) => Promise<result>,
 ): Promise<result> {
   try {
@@ -63,7 +77,7 @@ export async function withSender<result>(
 function senderOf(
   client: SendingClient,
   account: Account,
-  { onApproval }: ApprovalParameter,
+  { onApproval, maxFeePerGas, maxPriorityFeePerGas }: SenderParameters & ApprovalParameter,
 ): Sender {
   const address = validAddress('account', account.address)
 
@@ -77,7 +91,9 @@ function senderOf(
       )
     }
     await ethCall(client, { ...call, from: address })
-    return sendTransaction(client, { ...call, account, chain: client.chain })
+    const gas = call.gas ?? (await estimateGas(client, { ...call, account: address })) + GAS_MARGIN
+    const fees = { maxFeePerGas, maxPriorityFeePerGas }
+    return sendTransaction(client, { ...call, ...fees, gas, account, chain: client.chain })
   }
 
   async function confirm(call: Call): Promise<void> {

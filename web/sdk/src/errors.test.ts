@@ -1,0 +1,62 @@
+import {
+  createClient,
+  custom,
+  encodeErrorResult,
+  HttpRequestError,
+  stringToHex,
+  zeroAddress,
+} from 'viem'
+import type { AbiParameter } from 'viem'
+import { expect, test } from 'vitest'
+import { getTokenMetadata } from './bridge/tokens.js'
+import { explainError } from './errors.js'
+import { errorsAbi } from './generated/abis.js'
+
+const failingWith = (error: unknown) =>
+  createClient({ transport: custom({ request: () => Promise.reject(error) }, { retryCount: 0 }) })
+
+/** Explains an error after viem has wrapped it. */
+const explain = (error: unknown) =>
+  failingWith(error)
+    .request({ method: 'eth_chainId' })
+    .then(() => expect.unreachable(), explainError)
+
+test('every custom error of the contracts is decoded, also with extreme values', async () => {
+  const largest = ({ type }: AbiParameter) => {
+    if (type.startsWith('uint')) return 2n ** BigInt(type.slice(4)) - 1n
+    if (/^bytes\d/.test(type)) return stringToHex('key', { size: Number(type.slice(5)) })
+    return { address: zeroAddress, bytes: '0x01', string: 'text', int256: -1n, bool: true }[type]
+  }
+  for (const { name, inputs } of errorsAbi) {
+    const abi = [{ type: 'error', name, inputs }]
+    const data = encodeErrorResult({ abi, args: inputs.map(largest) } as never)
+    const error = await explain({ code: 3, message: 'execution reverted', data })
+    expect([error.kind, error.contractError?.errorName]).toEqual(['reverted', name])
+    expect(error.message).not.toMatch(/undefined|NaN/)
+  }
+})
+
+test("a revert that a wallet nests in its own error names the contract's remedy", async () => {
+  const data = encodeErrorResult({ abi: errorsAbi, errorName: 'BridgePaused', args: [86_400n] })
+  const error = await explain({ code: -32603, message: 'Internal error', data: { code: 3, data } })
+  expect(error.message).toMatch(/paused the bridge until 1970-01-02 00:00:00 UTC\. Try again/)
+})
+
+test.each([
+  [{ code: 4001, message: 'User denied' }, 'user-rejected'],
+  [{ code: -32000, message: 'insufficient funds for gas * price + value' }, 'insufficient-funds'],
+  [{ code: 3, message: 'execution reverted', data: '0xdeadbeef' }, 'reverted'],
+  [new HttpRequestError({ url: 'http://127.0.0.1:1' }), 'unreachable'],
+  [{ code: -32000, message: 'header not found' }, 'unknown'],
+])('%j has the kind %s', async (error, kind) => {
+  expect((await explain(error)).kind).toBe(kind)
+})
+
+test('a token that reverts has no metadata, but an outage is an error', async () => {
+  const token = '0x0000000000000000000000000000000000000001'
+  const reverting = failingWith({ code: -32000, message: 'execution reverted' })
+  const none = { name: '', symbol: '', decimals: null }
+  expect(await getTokenMetadata(reverting, { token })).toEqual(none)
+  const lagging = failingWith({ code: -32000, message: 'header not found' })
+  await expect(getTokenMetadata(lagging, { token })).rejects.toThrow(/header not found/)
+})
