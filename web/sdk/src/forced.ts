@@ -5,7 +5,7 @@ import { AndeError } from './errors.js'
 import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
 import { requestNode } from './node.js'
 import { contractAt, l1Contract } from './utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from './utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
 import { findReceipt, secondsToFinality, waitWhileWaiting } from './utils/status.js'
 import type { Status, WaitParameters } from './utils/status.js'
 import { formatDate, formatDuration, printable } from './utils/text.js'
@@ -41,7 +41,7 @@ export async function getForcedQueue(
   return { waiting: Number(tail - head), fee }
 }
 
-export type ForceTransactionParameters = SenderParameters & {
+export type ForceTransactionParameters = AccountParameter & {
   targetChain: AndeChain
   /** A signed transaction of the rollup. It needs no tip. */
   serializedTransaction: Hex

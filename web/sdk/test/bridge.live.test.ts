@@ -4,7 +4,7 @@ import { generatePrivateKey, privateKeyToAddress } from 'viem/accounts'
 import { describe, expect, test } from 'vitest'
 import { deployToken } from '../../test-support/contracts.js'
 import { sharedDevnet } from '../../test-support/devnet.js'
-import { deployReceiver, expectFailure } from './support.js'
+import { deployReceiver, expectFailure, present } from './support.js'
 
 const devnet = sharedDevnet()
 const { chain: targetChain, l1, l2: l2Client, manifest, newUser, onL1, onL2 } = devnet
@@ -52,7 +52,7 @@ describe.concurrent('the bridge', () => {
     const { items } = await l1Client.getWithdrawals({ l2Client, address })
     expect(items).toMatchObject([{ hash, to, amount, token: null }])
     expect((await l1Client.getWithdrawals({ l2Client, address: to })).items).toEqual(items)
-    const found = await l1Client.getWithdrawalStatus({ l2Client, number: items[0]!.number })
+    const found = await l1Client.getWithdrawalStatus({ l2Client, number: present(items[0]).number })
     expect(found.status).toBe('claimed')
   })
 
@@ -68,7 +68,7 @@ describe.concurrent('the bridge', () => {
     await onL1(sdk.createTokenPair(issuer.l1Wallet, { targetChain, token }))
     await expectFailure(deposit(), 'not-possible', /deployL2Token/)
     await onL2(sdk.deployL2Token(l2Wallet, { l1Client, token }))
-    const pair = (await sdk.getTokenPair(l1, { l2Client, token }))!
+    const pair = present(await sdk.getTokenPair(l1, { l2Client, token }))
     expect(pair).toMatchObject({
       name: '<b>Gold</b>\ufffd',
       symbol: 'GLD',

@@ -7,13 +7,13 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { createPool, deployToken } from '../../test-support/contracts.js'
 import { attachDevnet } from '../../test-support/devnet.js'
 import { startDevnet } from '../../test-support/process.mjs'
-import { deployReceiver, expectFailure } from './support.js'
+import { deployReceiver, expectFailure, present } from './support.js'
 
 const [ONE, DAY] = [parseEther('1'), 86_400]
 const { dir, stop } = await startDevnet({ validators: 1 })
 const devnet = attachDevnet(dir)
 const { chain: targetChain, anvil, l1, manifest, newUser, onL1, onL2 } = devnet
-const [validator, attester] = [manifest.validators[0]!, manifest.attesters[0]!]
+const [validator, attester] = [present(manifest.validators[0]), present(manifest.attesters[0])]
 /** The attester's node keeps serving the state after the only validator has stopped. */
 const l2Client = createPublicClient({ chain: targetChain, transport: http(attester.rpc) })
 
@@ -62,12 +62,12 @@ describe.concurrent('while the chain runs', () => {
       }),
     )
     // An idle chain makes few blocks, so transactions drive it through the epoch.
-    const { endHeight } = (await sdk.getValidatorSet(devnet.l2, { epoch: epoch + 1 }))!
+    const { endHeight } = present(await sdk.getValidatorSet(devnet.l2, { epoch: epoch + 1 }))
     while ((await sdk.sendAndWait(l2Wallet, { to: address })).blockNumber <= endHeight);
 
     const rewards = () => sdk.getRewards(l1, { targetChain, validatorId: validator.id })
     await expect.poll(async () => (await rewards()).items).toHaveLength(1)
-    const reward = (await rewards()).items[0]!
+    const reward = present((await rewards()).items[0])
     expect(reward).toMatchObject({ amount: ONE, seats: [{ epoch: epoch + 1, index: 0 }] })
     const before = await tokensOf(validator.address)
     await onL1(sdk.claimReward(l1Wallet, { targetChain, reward }))
@@ -134,7 +134,9 @@ describe('after the chain has stalled', () => {
       .toBe('waiting-for-block')
 
     await skipDays(0)
-    const guardian = await impersonate((await sdk.getBridgeTrust(l1, { targetChain })).guardian!)
+    const guardian = await impersonate(
+      present((await sdk.getBridgeTrust(l1, { targetChain })).guardian),
+    )
     const bridge = { address: manifest.bridge, abi: sdk.bridgeAbi }
     await onL1(guardian.writeContract({ ...bridge, functionName: 'pause' }))
     await expectFailure(
@@ -281,7 +283,7 @@ describe('after the chain has stalled', () => {
     await skipDays(30)
     expect((await sdk.getExitStatus(l1, { targetChain })).status).toBe('ready-to-end')
     const [early] = (await sdk.getExitItems(l1, { l2Client, address })).slice(-1)
-    const tooEarly = sdk.claimExitItem(payer.l1Wallet, { targetChain, item: early! })
+    const tooEarly = sdk.claimExitItem(payer.l1Wallet, { targetChain, item: present(early) })
     await expectFailure(tooEarly, 'reverted', /has not ended/)
     await onL1(sdk.endBridge(payer.l1Wallet, { targetChain }))
     expect((await sdk.getExitStatus(l1, { targetChain })).status).toBe('ended')

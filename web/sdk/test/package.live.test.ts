@@ -22,7 +22,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createPool, deployToken } from '../../test-support/contracts.js'
 import { sharedDevnet } from '../../test-support/devnet.js'
 import { repository } from '../../test-support/process.mjs'
-import { deployReceiver } from './support.js'
+import { deployReceiver, present } from './support.js'
 
 const PAGES = ['docs/developers/sdk.md', 'docs/developers/light-client.md', 'web/sdk/README.md']
 const SOURCES = [
@@ -41,11 +41,13 @@ const installed = (...path: string[]) => join(app, 'node_modules/@ande/sdk', ...
 
 async function run(cwd: string, command: string[], env: Record<string, string> = {}) {
   const options = { cwd, env: { ...process.env, ...env }, timeout: 280_000 }
-  const { stdout } = await promisify(execFile)(command[0]!, command.slice(1), options).catch(
-    (error) => {
-      throw new Error(`${error.message}\n${error.stdout}`)
-    },
-  )
+  const { stdout } = await promisify(execFile)(
+    present(command[0]),
+    command.slice(1),
+    options,
+  ).catch((error) => {
+    throw new Error(`${error.message}\n${error.stdout}`)
+  })
   return stdout
 }
 
@@ -66,7 +68,7 @@ async function install() {
     cpSync(join(repository, path), join(checkout, path), { recursive: true, filter })
   symlinkSync(join(repository, 'web/node_modules'), join(checkout, 'web/node_modules'))
   const packed = await run(join(checkout, 'web/sdk'), ['npm', 'pack', '--pack-destination', root])
-  const tarball = join(root, packed.trim().split('\n').at(-1)!)
+  const tarball = join(root, present(packed.trim().split('\n').at(-1)))
 
   mkdirSync(app)
   writeFileSync(join(app, 'package.json'), '{ "type": "module" }')
@@ -90,7 +92,7 @@ async function prepareChain() {
   await receiver.open()
   return {
     L1_RPC_URL: manifest.l1_rpc,
-    L2_RPC_URL: chain.rpcUrls.default.http[0]!,
+    L2_RPC_URL: present(chain.rpcUrls.default.http[0]),
     CONSENSUS_ADDRESS: manifest.consensus,
     POOL_ADDRESS: pool,
     RECEIVER_ADDRESS: receiver.address,
@@ -167,7 +169,7 @@ describe.concurrent('the packed SDK', () => {
     const bundle = async (contents: string) => {
       const options = { bundle: true, format: 'esm', platform: 'browser', write: false } as const
       const result = await build({ ...options, stdin: { contents, resolveDir: app } })
-      return result.outputFiles[0]!.text
+      return present(result.outputFiles[0]).text
     }
     expect(await bundle("export * from '@ande/sdk'")).toMatch(/registerValidatorWithSigner/)
     const small = await bundle("export { withdraw } from '@ande/sdk'")

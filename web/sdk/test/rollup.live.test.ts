@@ -2,7 +2,7 @@ import * as sdk from '@ande/sdk'
 import { createWalletClient, custom, getAddress, keccak256, parseEther, toHex } from 'viem'
 import { describe, expect, test } from 'vitest'
 import { sharedDevnet, type User } from '../../test-support/devnet.js'
-import { expectFailure } from './support.js'
+import { expectFailure, present } from './support.js'
 
 const { chain: targetChain, l1, l2: l2Client, manifest, newUser } = sharedDevnet()
 const node = l2Client.extend(sdk.publicActionsL2())
@@ -18,7 +18,7 @@ function walletThrough(account: User['account' | 'address'], intercept: (it: Req
 
 describe.concurrent('the rollup', () => {
   test('gives the same definition as devnet.json', async () => {
-    const chain = await sdk.chainFromNode(manifest.validators[0]!.rpc)
+    const chain = await sdk.chainFromNode(present(manifest.validators[0]).rpc)
     expect(chain).toMatchObject({ id: manifest.l2_chain_id, blockTime: 200, sourceId: 900 })
     for (const name of ['consensus', 'coordinator', 'bridge'] as const) {
       expect(sdk.getL1Contract(chain, name).address).toBe(getAddress(manifest[name]))
@@ -100,7 +100,7 @@ describe.concurrent('the rollup', () => {
 
   test('shows its validators, schedule, batches and fees', async ({ expect }) => {
     const signers = manifest.validators.map(({ address }) => address).sort()
-    const set = (await node.getValidatorSet())!
+    const set = present(await node.getValidatorSet())
     expect(set.members.map(({ signer }) => signer).sort()).toEqual(signers)
     expect(await node.getValidatorSet({ epoch: set.epoch + 1_000 })).toBeNull()
     const registered = await sdk.getValidators(l1, { targetChain })
@@ -120,8 +120,8 @@ describe.concurrent('the rollup', () => {
 
     const { pricing, fund } = await node.getFees()
     const fees = await node.estimateFeesPerGas()
-    expect(fees.maxPriorityFeePerGas).toBeGreaterThanOrEqual(pricing!.floor)
-    expect(fund!.income).toBeGreaterThan(0n)
+    expect(fees.maxPriorityFeePerGas).toBeGreaterThanOrEqual(present(pricing).floor)
+    expect(present(fund).income).toBeGreaterThan(0n)
     expect((await node.getNodeStatus()).chain.l2_chain_id).toBe(targetChain.id)
   })
 })

@@ -12,6 +12,11 @@ import type { Address, Hex, TransactionReceipt } from 'viem'
 import { expect } from 'vitest'
 import type { Devnet, User } from '../../test-support/devnet.js'
 
+/** Returns a value after asserting that it exists. */
+export function present<value>(value: value | null | undefined): value {
+  return value ?? expect.unreachable(`expected a value, but got ${value}`)
+}
+
 /** Asserts that an action fails with an error of this kind whose message matches. */
 export async function expectFailure(
   action: Promise<unknown> | (() => unknown),

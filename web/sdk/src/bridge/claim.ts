@@ -5,7 +5,7 @@ import { AndeError } from '../errors.js'
 import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
 import { chainTime, contractAt, unlessReverted, type Contract } from '../utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { findReceipt, waitWhileWaiting, type Status, type WaitParameters } from '../utils/status.js'
 import { formatDate, formatDuration } from '../utils/text.js'
 import { ENDED } from './checks.js'
@@ -201,7 +201,7 @@ export function waitForWithdrawal(
   return waitWhileWaiting(client, parameters, () => getWithdrawalStatus(client, parameters))
 }
 
-export type ClaimWithdrawalParameters = SenderParameters & GetWithdrawalStatusParameters
+export type ClaimWithdrawalParameters = AccountParameter & GetWithdrawalStatusParameters
 
 /**
  * Claims a withdrawal or message on L1, or collects the part that the daily limit withheld. Anyone

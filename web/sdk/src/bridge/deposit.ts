@@ -6,7 +6,7 @@ import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
 import { contractAt } from '../utils/contract.js'
 import { withSender } from '../utils/sender.js'
-import type { SenderParameters, ApprovalParameter, SendingClient } from '../utils/sender.js'
+import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import { findReceipt, secondsToFinality, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
 import { formatDuration } from '../utils/text.js'
@@ -18,7 +18,7 @@ import type { Message, MessageId, RpcMessage } from './message.js'
 import { bridgeOf, getBridgeState } from './state.js'
 import { usablePair } from './tokens.js'
 
-export type TransferParameters = SenderParameters &
+export type TransferParameters = AccountParameter &
   ForceParameter & {
     /** Wei, or the token's smallest unit. */
     amount: bigint
@@ -141,7 +141,7 @@ export function waitForDeposit(
   return waitWhileWaiting(client, parameters, () => getDepositStatus(client, parameters))
 }
 
-export type RetryDepositParameters = SenderParameters & {
+export type RetryDepositParameters = AccountParameter & {
   /** The `message` of the status `rejected`. */
   message: Message
 }

@@ -4,7 +4,7 @@ import { gateAddress, type L1Client, type L2Client } from '../chain.js'
 import { withFeeMargin } from '../forced.js'
 import { gateAbi } from '../generated/abis.js'
 import { contractAt } from '../utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { invalid, validAddress } from '../utils/validate.js'
 import { checkDeposit, checkRoute, checkWithdrawal, unsafe, type ForceParameter } from './checks.js'
 import { interoperableAddress } from './message.js'
@@ -15,7 +15,7 @@ const MAX_PAYLOAD_BYTES = 8_192
 /** Covers the calldata, the event data and the hashing of one byte of a payload. */
 const GAS_PER_BYTE = 80n
 
-export type MessageParameters = SenderParameters &
+export type MessageParameters = AccountParameter &
   ForceParameter & {
     /** A contract on the other chain that implements `receiveMessage` of ERC-7786. */
     to: Address

@@ -6,7 +6,7 @@ import type { AndeChain, L1Client, L2Client } from '../chain.js'
 import { AndeError } from '../errors.js'
 import { tokenFactoryAbi } from '../generated/abis.js'
 import { contractAt, ethCall, unlessReverted } from '../utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { printable } from '../utils/text.js'
 import { validAddress, validInteger } from '../utils/validate.js'
 import { bridgeOf, type TargetChainParameter } from './state.js'
@@ -172,7 +172,7 @@ export async function searchedPairs(
   return pairs.filter((pair) => pair !== null)
 }
 
-export type CreateTokenPairParameters = SenderParameters & TargetChainParameter & { token: Address }
+export type CreateTokenPairParameters = AccountParameter & TargetChainParameter & { token: Address }
 
 /** Creates the pair of an L1 token, once per token. {@link deployL2Token} completes it. */
 export function createTokenPair(
@@ -188,7 +188,7 @@ export function createTokenPair(
   })
 }
 
-export type DeployL2TokenParameters = SenderParameters & { l1Client: L1Client; token: Address }
+export type DeployL2TokenParameters = AccountParameter & { l1Client: L1Client; token: Address }
 
 /** Deploys a pair's contract on the rollup. `token` is the address on L1. */
 export function deployL2Token(

@@ -11,7 +11,7 @@ import { AndeError, explainError } from '../errors.js'
 import { exitAbi, gateAbi, tokenBridgeAbi, type bridgeAbi } from '../generated/abis.js'
 import { contractAt, type Contract } from '../utils/contract.js'
 import { allPages } from '../utils/logs.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { validAddress } from '../utils/validate.js'
 
 /** Storage slots of `AndeGate`, and of the balances in `AndeTokenGate`. */
@@ -175,7 +175,7 @@ async function balances(search: Search): Promise<ExitItem[]> {
   return items
 }
 
-export type ClaimExitItemParameters = SenderParameters & TargetChainParameter & { item: ExitItem }
+export type ClaimExitItemParameters = AccountParameter & TargetChainParameter & { item: ExitItem }
 
 /** Pays one item to its holder. Anyone may send it, unless the holder has code on the rollup. */
 export function claimExitItem(

@@ -2,7 +2,7 @@ import type { Hash } from 'viem'
 import { bridgeOf, type TargetChainParameter } from '../bridge/state.js'
 import type { L1Client } from '../chain.js'
 import { chainTime } from '../utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import type { Status } from '../utils/status.js'
 import { formatDate } from '../utils/text.js'
 
@@ -47,7 +47,7 @@ export async function getExitStatus(
   return { status: 'operating', description, ...state, endsAt, seconds: endsAt - now }
 }
 
-export type EndBridgeParameters = SenderParameters & TargetChainParameter
+export type EndBridgeParameters = AccountParameter & TargetChainParameter
 
 /** Ends the bridge permanently and opens the exit. Anyone may do so in the status `ready-to-end`. */
 export function endBridge(client: SendingClient, parameters: EndBridgeParameters): Promise<Hash> {

@@ -9,7 +9,7 @@ import { poolAbi, poolFactoryAbi, poolFactoryAddress } from '../generated/abis.j
 import { chainTime, contractAt, ethCall, unlessReverted } from '../utils/contract.js'
 import { searchLogs, type Page, type SearchParameters } from '../utils/logs.js'
 import { withSender } from '../utils/sender.js'
-import type { SenderParameters, ApprovalParameter, SendingClient } from '../utils/sender.js'
+import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import type { Status } from '../utils/status.js'
 import { formatDate } from '../utils/text.js'
 import { validAddress, validAmount } from '../utils/validate.js'
@@ -155,7 +155,7 @@ async function poolIn(stage: Pool['status'], client: L1Client, parameters: PoolP
   throw new AndeError('not-possible', `The pool is not ${stage}. ${pool.description}`)
 }
 
-export type DepositToPoolParameters = SenderParameters &
+export type DepositToPoolParameters = AccountParameter &
   ApprovalParameter &
   PoolParameters & { amount: bigint }
 
@@ -176,7 +176,7 @@ export function depositToPool(
   })
 }
 
-export type EndPoolParameters = SenderParameters & PoolParameters & ForceParameter
+export type EndPoolParameters = AccountParameter & PoolParameters & ForceParameter
 
 /** Cancels an open pool or starts the unbonding. Before `exitTime`, only the operator may do so. */
 export function endPool(client: SendingClient, parameters: EndPoolParameters): Promise<Hash> {
@@ -187,7 +187,7 @@ export function endPool(client: SendingClient, parameters: EndPoolParameters): P
   })
 }
 
-export type RedeemFromPoolParameters = SenderParameters &
+export type RedeemFromPoolParameters = AccountParameter &
   PoolParameters & {
     /** Reward tokens to redeem besides the stake token. */
     tokens?: readonly Address[]

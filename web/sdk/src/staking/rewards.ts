@@ -3,7 +3,7 @@ import type { TargetChainParameter } from '../bridge/state.js'
 import type { L1Client } from '../chain.js'
 import { rewardsAbi } from '../generated/abis.js'
 import { ethCall, l1Contract, unlessReverted } from '../utils/contract.js'
-import { withSender, type SenderParameters, type SendingClient } from '../utils/sender.js'
+import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { validAddress, validInteger } from '../utils/validate.js'
 import { consensusOf } from './validators.js'
 
@@ -102,7 +102,7 @@ function claimCall(
   return encode('claim', BigInt(programId), validatorId, epochs, indices)
 }
 
-export type ClaimRewardParameters = SenderParameters & TargetChainParameter & { reward: Reward }
+export type ClaimRewardParameters = AccountParameter & TargetChainParameter & { reward: Reward }
 
 /** Pays a reward to the validator's owner, which can be a pool. Anyone may send this. */
 export function claimReward(

@@ -4,14 +4,14 @@ import type { TargetChainParameter } from '../bridge/state.js'
 import { AndeError } from '../errors.js'
 import { chainTime } from '../utils/contract.js'
 import { withSender } from '../utils/sender.js'
-import type { SenderParameters, ApprovalParameter, Sender, SendingClient } from '../utils/sender.js'
+import type { AccountParameter, ApprovalParameter, Sender, SendingClient } from '../utils/sender.js'
 import { validAmount, validHash, validUrl } from '../utils/validate.js'
 import { consensusOf, getStakeStatus, getValidators, type Validator } from './validators.js'
 
 /** Seconds for which the voting key's consent to a registration is valid. */
 const CONSENT_TIME = 3_600
 
-export type StakeParameters = SenderParameters & TargetChainParameter
+export type StakeParameters = AccountParameter & TargetChainParameter
 
 export type RegisterValidatorParameters = StakeParameters &
   ApprovalParameter & {

@@ -21,7 +21,7 @@ const GAS_MARGIN = 100_000n
 /** A client that can send transactions. */
 export type SendingClient = Client<Transport, Chain | undefined, Account | undefined>
 
-export type SenderParameters = {
+export type AccountParameter = {
   /** The sender. Defaults to the client's account. */
   account?: Account | Address
   maxFeePerGas?: bigint
@@ -48,7 +48,7 @@ export type Sender = {
 export async function withSender<result>(
   client: SendingClient,
   chainId: number | undefined,
-  parameters: SenderParameters & ApprovalParameter,
+  parameters: AccountParameter & ApprovalParameter,
   action: (sender: Sender) => Promise<result>,
 ): Promise<result> {
   try {
@@ -77,7 +77,7 @@ export async function withSender<result>(
 function senderOf(
   client: SendingClient,
   account: Account,
-  { onApproval, maxFeePerGas, maxPriorityFeePerGas }: SenderParameters & ApprovalParameter,
+  { onApproval, maxFeePerGas, maxPriorityFeePerGas }: AccountParameter & ApprovalParameter,
 ): Sender {
   const address = validAddress('account', account.address)
 
