@@ -87,7 +87,7 @@ export function attachDevnet(dir: string): Devnet {
   const anvil = createTestClient({ mode: 'anvil', chain: l1Chain, transport })
 
   async function newUser(funds: Funds = {}): Promise<User> {
-    const { privateKey = uncensoredKey() } = funds
+    const { privateKey = newKey() } = funds
     const account = privateKeyToAccount(privateKey)
     const { address } = account
     const l1Wallet = createWalletClient({ account, chain: l1Chain, transport })
@@ -119,12 +119,10 @@ export function attachDevnet(dir: string): Devnet {
   return { dir, manifest, chain, l1Chain, l1, l2, anvil, newUser, onL1, onL2, cli }
 }
 
-/** Returns whether the shared devnet's proposers leave out the transactions of this key. */
-export function isCensored(privateKey: Hex): boolean {
-  return privateKeyToAccount(privateKey).address.toLowerCase().startsWith('0xce')
-}
-
-function uncensoredKey(): Hex {
-  const key = generatePrivateKey()
-  return isCensored(key) ? uncensoredKey() : key
+/** Returns a new key. The shared devnet's proposers leave out the transactions of a censored key. */
+export function newKey({ censored = false } = {}): Hex {
+  for (;;) {
+    const key = generatePrivateKey()
+    if (/^0xce/i.test(privateKeyToAccount(key).address) === censored) return key
+  }
 }

@@ -1,5 +1,6 @@
+import { fileURLToPath } from 'node:url'
 import type { TestProject } from 'vitest/node'
-import { startDevnet } from './process.mjs'
+import { andeBinary, startDevnet } from './process.mjs'
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -15,8 +16,11 @@ export default async function setup(
     project.provide('devnetDir', process.env.DEVNET_DIR)
     return
   }
-  // For proofs of delay, proposers leave out the senders whose address begins with 0xce.
-  const env = { ANDE_FAILPOINT: 'censor-senders:corrupt' }
+  // Proofs of delay need validators that leave a transaction out.
+  const env = {
+    ANDE_NODE_BIN: fileURLToPath(new URL('censoring-node.sh', import.meta.url)),
+    DEVNET_NODE: `${andeBinary}-node`,
+  }
   const { dir, stop } = await startDevnet({ validators: 4, env })
   project.provide('devnetDir', dir)
   return stop

@@ -1,10 +1,13 @@
 /** Reads and calls `AndeSponsor` on L1. */
-import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
-import { getChainId, readContract, simulateContract, writeContract } from 'viem/actions'
-import { explainError } from '../errors.js'
+import type { Address, Client, Hash } from 'viem'
+import { getChainId } from 'viem/actions'
+import type { AndeError } from '../errors.js'
 import { sponsorAbi } from '../generated/abis.js'
 import type { ConsensusHeader } from '../light/certificate.js'
 import { L1Reader } from '../light/l1.js'
+import { contractAt } from '../utils/contract.js'
+import { type AccountParameter, type SendingClient, withSender } from '../utils/sender.js'
+import { validAddress } from '../utils/validate.js'
 import { DelayProofError, type DelayProofFailure } from './errors.js'
 import { type DelayProof, checkedProof } from './proof.js'
 import { type DelayContext, blockOf } from './verify.js'
@@ -46,11 +49,11 @@ export async function contextReader(
   l1: Client,
   sponsor: Address,
 ): Promise<(block: ConsensusHeader) => Promise<DelayContext>> {
-  const contract = { address: sponsor, abi: sponsorAbi }
+  const contract = contractAt(l1, sponsorAbi, validAddress('sponsor', sponsor))
   const [l1ChainId, consensus, terms] = await Promise.all([
     getChainId(l1),
-    readContract(l1, { ...contract, functionName: 'consensus' }),
-    readContract(l1, { ...contract, functionName: 'terms' }),
+    contract.read('consensus'),
+    contract.read('terms'),
   ])
   const reader = new L1Reader(l1, consensus)
   return async ({ epoch }) => {
@@ -74,21 +77,19 @@ export async function contextReader(
  * queue's fee. The L1 account pays gas, and a surcharge if gas is very cheap. Returns the hash of the
  * L1 transaction. The call is simulated first, so a rejected proof costs nothing.
  */
-export async function forceWithProof<chain extends Chain | undefined>(
-  l1Wallet: Client<Transport, chain, Account>,
-  { sponsor, proof }: SponsorParameters,
+export async function forceWithProof(
+  l1Wallet: SendingClient,
+  parameters: SponsorParameters & AccountParameter,
 ): Promise<Hash> {
-  const client = l1Wallet as Client<Transport, Chain, Account>
-  const contract = { address: sponsor, abi: sponsorAbi }
-  const args = [toContractProof(checkedProof(proof))] as const
-  const value = await readContract(client, { ...contract, functionName: 'maxSurcharge' })
-  const call = { ...contract, functionName: 'force', args, value } as const
-  await simulateContract(client, call).catch((error: unknown) => {
-    const explained = explainError(error)
-    const rejection = REJECTIONS[explained.contractError?.errorName ?? '']
-    throw rejection ? new DelayProofError(...rejection) : explained
+  const proof = checkedProof(parameters.proof)
+  const sponsor = contractAt(l1Wallet, sponsorAbi, validAddress('sponsor', parameters.sponsor))
+  const call = sponsor.encode('force', toContractProof(proof))
+  return withSender(l1Wallet, proof.l1ChainId, parameters, async (sender) =>
+    sender.send({ ...call, value: await sponsor.read('maxSurcharge') }),
+  ).catch((error: AndeError) => {
+    const rejection = REJECTIONS[error.contractError?.errorName ?? '']
+    throw rejection ? new DelayProofError(...rejection) : error
   })
-  return writeContract(client, { ...call, chain: client.chain ?? null })
 }
 
 /** The contract's form of a proof, which has the shared fields of the acceptances only once. */

@@ -1,0 +1,321 @@
+import { consensusAbi, sequencerCoordinatorAbi, tokenAbi } from '@ande/sdk'
+import { LightClientConfigError } from '@ande/sdk/light'
+import {
+  concat,
+  createTestClient,
+  encodeFunctionData,
+  http,
+  parseEther,
+  parseGwei,
+  publicActions,
+  slice,
+  toHex,
+  zeroHash,
+} from 'viem'
+import type { Address, Hex, PrivateKeyAccount } from 'viem'
+import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts'
+import { afterEach, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { type User, sharedDevnet } from '../../../test-support/devnet.js'
+import {
+  type Json,
+  type Lies,
+  ascending,
+  forkL1,
+  lightClient,
+  makeBlock,
+  outcome,
+  raw,
+  resign,
+  validatorKeys,
+} from './support.js'
+
+const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n
+const devnet = sharedDevnet()
+const { l1, l2, manifest } = devnet
+const consensus = { address: manifest.consensus, abi: consensusAbi } as const
+const keys = validatorKeys(devnet)
+let user: User
+
+const certificateAt = (block: bigint | string) =>
+  raw(l2, 'ande_getCertificate', typeof block === 'bigint' ? toHex(block) : block)
+const settledHeight = async (
+  client: Pick<typeof l1, 'readContract'> = l1,
+  blockTag: 'finalized' | 'latest' = 'finalized',
+) => {
+  const coordinator = { address: manifest.coordinator, abi: sequencerCoordinatorAbi }
+  return (await client.readContract({ ...coordinator, functionName: 'tip', blockTag })).endHeight
+}
+/** The outcome of a new client's request for the head, if the RPC changes its certificate. */
+const headWith = (ande_getCertificate: Lies[string]) =>
+  outcome(lightClient(devnet, { ande_getCertificate }).getBlockNumber())
+
+beforeAll(async () => {
+  user = await devnet.newUser({ l2: parseEther('0.5'), stakeTokens: parseEther('1000000') })
+})
+afterEach(() => void vi.restoreAllMocks())
+
+describe('the validator set', () => {
+  it('accepts the head when the test signs it again with the real keys', async () => {
+    expect(await headWith((head) => resign(head, keys))).toBe('accepted')
+  })
+
+  it('rejects a certificate by other keys or by too few', async () => {
+    const others = ascending(keys.map(() => privateKeyToAccount(generatePrivateKey())))
+    expect(await headWith((head) => resign(head, others))).toMatch(
+      /^certificate.*not in the validator set/,
+    )
+    const impostors = others.map((key, index) => ({
+      ...key,
+      address: keys[index]?.address as Address,
+    }))
+    expect(await headWith((head) => resign(head, impostors))).toMatch(
+      /^certificate.*signature of .* is invalid/,
+    )
+    for (const few of [[], keys.slice(0, 1)]) {
+      expect(await headWith((head) => resign(head, few))).toMatch(/^certificate.*not a quorum/)
+    }
+  })
+
+  it('rejects repeated, unordered and non-canonical signatures, and prevotes', async () => {
+    for (const signers of [keys.toReversed(), keys.map(() => keys[0] as PrivateKeyAccount)]) {
+      expect(await headWith((head) => resign(head, signers))).toMatch(
+        /^certificate.*ascending order/,
+      )
+    }
+    const highS = (signature: Hex) =>
+      concat([
+        slice(signature, 0, 32),
+        toHex(CURVE_ORDER - BigInt(slice(signature, 32, 64)), { size: 32 }),
+        signature.endsWith('1b') ? '0x1c' : '0x1b',
+      ])
+    const parityAsV = (signature: Hex) =>
+      concat([slice(signature, 0, 64), signature.endsWith('1b') ? '0x00' : '0x01'])
+    for (const change of [highS, parityAsV]) {
+      const lie = (head: Json) => ({
+        ...head,
+        signatures: head.signatures.map((vote: Json) => ({
+          ...vote,
+          signature: change(vote.signature),
+        })),
+      })
+      expect(await headWith(lie)).toMatch(/^certificate.*is invalid/)
+    }
+    expect(await headWith((head) => resign(head, keys, {}, { kind: 1 }))).toMatch(
+      /^certificate.*is invalid/,
+    )
+  })
+
+  it('rejects a changed header, and one that a quorum has signed against the rules', async () => {
+    const changed = async (head: Json) => ({
+      ...head,
+      headerBytes: (await resign(head, [], { timestampMs: Date.now() + 1 })).headerBytes,
+    })
+    expect(await headWith(changed)).toMatch(/^certificate.*is invalid/)
+    const signed = (changes: (header: Json) => Json) =>
+      headWith((head) => resign(head, keys, changes(head.header)))
+    expect(await signed(() => ({ l2ChainId: 1 }))).toMatch(/^certificate.*belongs to chain 1/)
+    expect(await signed(({ epoch }) => ({ epoch: epoch + 1 }))).toMatch(
+      /^certificate.*epoch is not that of its height/,
+    )
+    expect(await signed(() => ({ height: 40_000_000, epoch: 1_000_000 }))).toMatch(
+      /^certificate.*no final validator set/,
+    )
+    const another = ({ proposer }: Json) => ({
+      proposer: keys.find(({ address }) => address.toLowerCase() !== proposer.toLowerCase())
+        ?.address,
+    })
+    expect(await signed(another)).toMatch(/^certificate.*another proposer/)
+    expect(await signed(({ era }) => ({ era: era + 1 }))).toMatch(/^era.*L1 has not begun/)
+  })
+
+  it('follows a change of stake, which turns a quorum into a minority', async () => {
+    const lies: Lies = {}
+    const client = lightClient(devnet, lies)
+    const { rotationInterval, windowsPerEpoch } = await l1.readContract({
+      ...consensus,
+      functionName: 'config',
+    })
+    const lastFrozen = (blockNumber?: bigint) =>
+      l1.readContract({ ...consensus, functionName: 'lastFrozenEpoch', blockNumber })
+    const members = await l1.readContract({
+      ...consensus,
+      functionName: 'getValidatorSet',
+      args: [await lastFrozen()],
+    })
+    const lightest = members.reduce((a, b) => (b.weight < a.weight ? b : a))
+    const others = keys.filter(({ address }) => address !== lightest.signer)
+    const signedByOthers = (blockNumber: bigint) => {
+      lies.ande_getCertificate = (certificate) => resign(certificate, others)
+      return outcome(client.getBlock({ blockNumber })).finally(
+        () => delete lies.ande_getCertificate,
+      )
+    }
+
+    // Afterwards the others have at most two thirds of the weight.
+    const theirWeight = members.reduce((sum, { weight }) => sum + weight, -lightest.weight)
+    const amount = parseEther(`${(theirWeight + 1n) / 2n - lightest.weight}`)
+    const token = { address: manifest.token, abi: tokenAbi } as const
+    await devnet.onL1(
+      user.l1Wallet.writeContract({
+        ...token,
+        functionName: 'transfer',
+        args: [lightest.signer, amount],
+      }),
+    )
+    // The validator posts batches from this account. So anvil picks the nonce, and the high tip
+    // keeps a batch from replacing the call.
+    const fees = { maxFeePerGas: parseGwei('200'), maxPriorityFeePerGas: parseGwei('100') }
+    const asOwner = (to: Address, data: Hex) =>
+      devnet.onL1(
+        devnet.anvil.sendUnsignedTransaction({ from: lightest.signer, to, data, ...fees }),
+      )
+    await asOwner(
+      token.address,
+      encodeFunctionData({ ...token, functionName: 'approve', args: [consensus.address, amount] }),
+    )
+    const topUp = encodeFunctionData({
+      ...consensus,
+      functionName: 'topUp',
+      args: [lightest.id, amount],
+    })
+    const { blockNumber } = await asOwner(consensus.address, topUp)
+
+    // The first set with the new stake is at most one epoch after those that were frozen at the top-up.
+    const epochLength = BigInt(rotationInterval * windowsPerEpoch)
+    const [before, after] = await Promise.all([
+      lastFrozen(blockNumber - 1n),
+      lastFrozen(blockNumber),
+    ])
+    const [lastOld, firstNew] = [(before + 1n) * epochLength - 1n, (after + 1n) * epochLength]
+    expect(await client.getBlockNumber()).toBeLessThan(lastOld)
+    while ((await makeBlock(user)) < firstNew);
+
+    expect(await signedByOthers(firstNew)).toMatch(/^certificate.*not a quorum/)
+    expect(await signedByOthers(lastOld)).toBe('accepted')
+    expect(await client.getBlockNumber()).toBeGreaterThanOrEqual(firstNew)
+    expect(await client.getBalance({ address: user.address })).toBe(
+      await l2.getBalance({ address: user.address }),
+    )
+  })
+
+  it("rejects a contract that is not the chain's", async () => {
+    for (const options of [{ chainId: 1 }, { consensus: user.address }]) {
+      await expect(lightClient(devnet, {}, options).getBlockNumber()).rejects.toThrow(
+        LightClientConfigError,
+      )
+    }
+  })
+})
+
+describe('the head', () => {
+  it('rejects a replayed head that is older than three heartbeats', async () => {
+    const atAge = (ageMs: number, heartbeatMs?: number) => {
+      const ande_getCertificate = (head: Json) => {
+        vi.spyOn(Date, 'now').mockReturnValue(head.header.timestampMs + ageMs)
+        return head
+      }
+      return outcome(lightClient(devnet, { ande_getCertificate }, { heartbeatMs }).getBlockNumber())
+    }
+    expect(await atAge(30_000)).toBe('accepted')
+    expect(await atAge(30_001)).toMatch(/^stale.*30001 ms old/)
+    expect(await atAge(30_001, 20_000)).toBe('accepted')
+    expect(await atAge(-30_001)).toMatch(/^stale.*in the future/)
+  })
+
+  it('rejects a replayed head below one that it has seen', async () => {
+    const lies: Lies = {}
+    const client = lightClient(devnet, lies, { maxHeadAgeMs: Infinity })
+    await makeBlock(user)
+    const seen = await client.getBlockNumber()
+    lies.ande_getCertificate = () => certificateAt(seen - 1n)
+    expect(await outcome(client.getBalance({ address: user.address }))).toMatch(
+      `behind: The RPC's head ${seen - 1n} is below block ${seen}`,
+    )
+    lies.ande_getCertificate = () => null
+    expect(await outcome(client.getBlock({ blockNumber: seen }))).toMatch(/^withheld/)
+  })
+
+  it("rejects a replayed head below L1's last batch", async () => {
+    await expect.poll(settledHeight).toBeGreaterThan(1n)
+    const replayed = await certificateAt((await settledHeight()) - 1n)
+    const client = lightClient(
+      devnet,
+      { ande_getCertificate: () => replayed },
+      { maxHeadAgeMs: Infinity },
+    )
+    expect(await outcome(client.getBlockNumber())).toMatch(/^behind/)
+  })
+
+  it('takes the safe and the finalized block from L1', async () => {
+    for (const [blockTag, l1Tag] of [
+      ['safe', 'latest'],
+      ['finalized', 'finalized'],
+    ] as const) {
+      const lowest = await settledHeight(l1, l1Tag)
+      const { number } = await lightClient(devnet).getBlock({ blockTag })
+      expect(number).toBeGreaterThanOrEqual(lowest)
+      expect(number).toBeLessThanOrEqual(await settledHeight(l1, l1Tag))
+    }
+    const ande_getBatch = (batch: Json) => ({
+      header: { ...batch.header, lastBlockHash: zeroHash },
+    })
+    expect(
+      await outcome(lightClient(devnet, { ande_getBatch }).getBlock({ blockTag: 'finalized' })),
+    ).toMatch(/^settlement.*not on L1/)
+  })
+})
+
+it('proves old blocks by their batch, and rejects blocks that a new era has reorged out', async () => {
+  const config = await l1.readContract({ ...consensus, functionName: 'config' })
+  const epochLength = BigInt(config.rotationInterval * config.windowsPerEpoch)
+  while ((await settledHeight()) < epochLength) await makeBlock(user)
+  const { url, stop } = await forkL1(devnet)
+  onTestFinished(stop)
+  const fork = createTestClient({ mode: 'anvil', transport: http(url), pollingInterval: 0 }).extend(
+    publicActions,
+  )
+  const onFork = (lies: Lies = {}) =>
+    lightClient(devnet, lies, { l1: fork, l1Finality: { depth: 0 }, maxHeadAgeMs: Infinity })
+  const cut = await settledHeight(fork, 'latest')
+  await makeBlock(user)
+  const client = onFork()
+  const read = (blockNumber: bigint, lies?: Lies) =>
+    outcome((lies ? onFork(lies) : client).getBlock({ blockNumber }))
+  expect(await read(cut + 1n)).toBe('accepted')
+
+  // The real validators sign a second block at a height of the first epoch.
+  const old = epochLength - 2n
+  const genuine = await certificateAt(old)
+  const twin = await resign(genuine, keys, { timestampMs: genuine.header.timestampMs + 1 })
+  const withTwin: Lies = {
+    ande_getCertificate: (certificate, [id]) => (id === toHex(old) ? twin : certificate),
+    eth_getBlockByNumber: (block) => ({ ...block, timestampMs: undefined }),
+  }
+  const unsigned: Lies = {
+    ande_getCertificate: (certificate) => ({ ...certificate, signatures: [] }),
+  }
+  expect(await read(old, withTwin)).toBe('accepted')
+  expect(await read(old, unsigned)).toBe('accepted')
+  expect(await read(cut + 1n, unsigned)).toMatch(/^certificate.*not a quorum/)
+
+  // Once those validators can no longer be slashed, only the batch counts.
+  await fork.increaseTime({ seconds: Math.max(config.evidenceWindow, config.haltTimeout) + 86_400 })
+  await fork.mine({ blocks: 1 })
+  expect(await read(old, withTwin)).toMatch(/^settlement/)
+  let requests = 0
+  const twinOnce: Lies = {
+    ande_getCertificate: (certificate) => (requests++ === 0 ? twin : certificate),
+  }
+  expect(await read(old, twinOnce)).toMatch(/^settlement/)
+  expect(await read(old, {})).toBe('accepted')
+
+  // The nodes do not know of this halt, and continue to serve certified blocks of era 0.
+  const data = encodeFunctionData({ ...consensus, functionName: 'declareHalt' })
+  await fork.sendUnsignedTransaction({ from: user.address, to: consensus.address, data })
+  await expect.poll(() => fork.readContract({ ...consensus, functionName: 'era' })).toBe(1)
+  expect(await read(cut + 1n)).toMatch(/^era.*reorged out/)
+  expect(await outcome(client.getBlockNumber())).toMatch(/^era.*reorged out/)
+  expect(await read(cut)).toBe('accepted')
+  expect(await read(1n)).toBe('accepted')
+  expect((await client.getBlock({ blockTag: 'finalized' })).number).toBe(cut)
+})
