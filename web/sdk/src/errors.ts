@@ -48,6 +48,11 @@ export class AndeError extends Error {
   }
 }
 
+/** The JSON-RPC error code for pruned history (EIP-4444). */
+const PRUNED = 4444
+/** The ways in which clients report a call that failed in the EVM. */
+const EVM_FAILURE = /revert|EVM error|out of gas|invalid (opcode|jump)|stack (underflow|limit)/i
+
 type Link = { name?: unknown; code?: unknown; data?: unknown; raw?: unknown; message?: unknown }
 
 /** Returns an error and its causes, outermost first. */
@@ -63,8 +68,7 @@ export function causesOf(error: unknown): Link[] {
 /** Returns whether the EVM rejected a call, as opposed to a failure of the endpoint. */
 export function isRevert(error: unknown): boolean {
   const innermost = causesOf(error).at(-1)
-  const evmFailure = /revert|out ?of ?gas|invalid ?(fe)?opcode|invalid ?jump|returned no data/i
-  return innermost?.code === 3 || evmFailure.test(String(innermost?.message))
+  return innermost?.code === 3 || EVM_FAILURE.test(String(innermost?.message))
 }
 
 /** Turns any error of viem, a wallet or a contract into an {@link AndeError}. */
@@ -81,6 +85,14 @@ export function explainError(error: unknown): AndeError {
   }
   if (named('ChainMismatchError')) {
     return explained('wrong-chain', 'The wallet is on another network. Switch it and try again.')
+  }
+  if (named('WaitForTransactionReceiptTimeoutError')) {
+    const { shortMessage } = error as BaseError
+    return explained('timeout', `${shortMessage} It can still be included, so do not repeat it.`)
+  }
+  if (links.some(({ code }) => code === PRUNED)) {
+    const message = 'The node has pruned these blocks. Use an archive node, or a later first block.'
+    return explained('not-possible', message)
   }
   const contractError = decodeRevert(links)
   if (contractError) return explained('reverted', describe(contractError), contractError)

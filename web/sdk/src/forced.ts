@@ -6,7 +6,7 @@ import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
 import { requestNode } from './node.js'
 import { contractAt, l1Contract } from './utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
-import { findReceipt, secondsToFinality, waitWhileWaiting } from './utils/status.js'
+import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from './utils/status.js'
 import type { Status, WaitParameters } from './utils/status.js'
 import { formatDate, formatDuration, printable } from './utils/text.js'
 import { invalid } from './utils/validate.js'
@@ -108,10 +108,7 @@ export async function getForcedStatus(
   { l2Client, hash }: GetForcedStatusParameters,
 ): Promise<ForcedStatus> {
   const receipt = await findReceipt(client, hash)
-  if (!receipt) {
-    const description = 'The transaction is not in an L1 block yet.'
-    return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
-  }
+  if (!receipt) return waitingForL1(client)
   if (receipt.status !== 'success') {
     const description = 'The L1 transaction reverted and queued nothing. Send it again.'
     return { status: 'reverted', description, seconds: null }

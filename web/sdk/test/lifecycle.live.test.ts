@@ -302,6 +302,8 @@ describe('after the chain has stalled', () => {
       { kind: 'balance', token: null, amount: await l2Client.getBalance({ address }) },
       { kind: 'balance', token, amount: 43n * ONE },
     ])
+    const recent = await sdk.getExitItems(l1, { l2Client, address, l2FromBlock: 10n ** 9n })
+    expect(recent).toEqual(items.filter(({ kind }) => kind !== 'withdrawal'))
     const before = await l1.getBalance({ address })
     for (const item of items) await onL1(sdk.claimExitItem(payer.l1Wallet, { targetChain, item }))
     const ether = items.reduce((sum, item) => (item.token ? sum : sum + item.amount), 0n)

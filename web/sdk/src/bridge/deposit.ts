@@ -7,7 +7,7 @@ import { requestNode } from '../node.js'
 import { contractAt } from '../utils/contract.js'
 import { withSender } from '../utils/sender.js'
 import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
-import { findReceipt, secondsToFinality, waitWhileWaiting } from '../utils/status.js'
+import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
 import { formatDuration } from '../utils/text.js'
 import { validAddress, validAmount } from '../utils/validate.js'
@@ -81,10 +81,7 @@ export async function getDepositStatus(
     }
   } else {
     const receipt = await findReceipt(client, hash)
-    if (!receipt) {
-      const description = 'The transaction is not in an L1 block yet.'
-      return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
-    }
+    if (!receipt) return waitingForL1(client)
     if (receipt.status !== 'success') {
       const description = 'The L1 transaction reverted and deposited nothing. Send it again.'
       return { status: 'reverted', description, seconds: null }

@@ -3,7 +3,7 @@ import { toFunctionSelector, zeroAddress } from 'viem'
 import type { Address, Client, Hash, Hex } from 'viem'
 import { getCode } from 'viem/actions'
 import type { AndeChain, L1Client, L2Client } from '../chain.js'
-import { AndeError } from '../errors.js'
+import { AndeError, explainError } from '../errors.js'
 import { tokenFactoryAbi } from '../generated/abis.js'
 import { contractAt, ethCall, unlessReverted } from '../utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
@@ -93,7 +93,11 @@ async function describePair(
   // Unlike the L1 token, the rollup's contract cannot change its metadata.
   const metadata = isDeployed
     ? await getTokenMetadata(l2Client, { token: pair.l2Token })
-    : await getTokenMetadata(client, { token: pair.l1Token })
+    : await getTokenMetadata(client, { token: pair.l1Token }).catch((error: unknown) => {
+        // A hostile token can fail in any way, and must not break the listing of the others.
+        if (explainError(error).kind === 'unreachable') throw error
+        return { name: '', symbol: '', decimals: null }
+      })
   return { ...pair, ...metadata, isDeployed }
 }
 

@@ -36,9 +36,12 @@ export type GetExitItemsParameters = TokensParameter & {
   /** A node that still has the exit block. It need not produce blocks. */
   l2Client: L2Client
   address: Address
+  /** The rollup block from which to look for withdrawals, if the node has pruned older logs. */
+  l2FromBlock?: bigint
 }
 
 type Search = {
+  l2FromBlock: bigint | undefined
   client: L1Client
   l2Client: L2Client
   address: Address
@@ -55,11 +58,12 @@ type Search = {
  */
 export async function getExitItems(
   client: L1Client,
-  { l2Client, address, tokens }: GetExitItemsParameters,
+  { l2Client, address, tokens, l2FromBlock }: GetExitItemsParameters,
 ): Promise<ExitItem[]> {
   const bridge = bridgeOf(client, l2Client.chain)
   const [blockNumber, stateRoot] = await bridge.read('exitState')
   const search = {
+    l2FromBlock,
     client,
     l2Client,
     address: validAddress('address', address),
@@ -124,7 +128,12 @@ async function withdrawals(search: Search): Promise<ExitItem[]> {
   const query = { l2Client, address, tokens: search.pairs.map((it) => it.l1Token) }
   const items: ExitItem[] = []
   for (const { message, token, to, amount } of await allPages((next) =>
-    getWithdrawals(client, { ...query, toBlock: blockNumber, ...next }),
+    getWithdrawals(client, {
+      ...query,
+      fromBlock: search.l2FromBlock,
+      toBlock: blockNumber,
+      ...next,
+    }),
   )) {
     if (await bridge.read('claimedLeaf', messageLeaf(message))) continue
     // In the exit state, this height covers all messages, including those of the last block.

@@ -40,7 +40,7 @@ test('pruned blocks end the search with an error, after the newer results', asyn
     found.push(...page.items)
     return page
   })
-  await expectFailure(search, 'unknown', /pruned/)
+  await expectFailure(search, 'not-possible', /archive node/)
   expect(found).toHaveLength(405)
 })
 

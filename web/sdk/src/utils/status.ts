@@ -44,7 +44,8 @@ export async function waitWhileWaiting<status extends Status<string>>(
     signal?.throwIfAborted()
     const current = await read().catch((error: unknown) => {
       const explained = explainError(error)
-      if (!last || explained.kind !== 'unreachable' || ++failures > MAX_FAILURES) throw explained
+      const isOutage = explained.kind === 'unreachable' || explained.kind === 'unknown'
+      if (!last || !isOutage || ++failures > MAX_FAILURES) throw explained
     })
     if (current) {
       if (current.status !== last?.status) onStatus?.(current)
@@ -72,6 +73,12 @@ function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
     const timer = setTimeout(wake, signal?.aborted ? 0 : milliseconds)
     signal?.addEventListener('abort', wake)
   })
+}
+
+/** The status of an L1 transaction that has no receipt. */
+export async function waitingForL1(client: Client): Promise<Status<'waiting-for-l1'>> {
+  const description = 'It is in no L1 block yet. If the wallet has replaced it, use the new hash.'
+  return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
 }
 
 /** Returns a receipt, or `null` while the transaction is in no block. */
