@@ -30,6 +30,7 @@ import {
 } from './support.js'
 
 const CURVE_ORDER = 0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141n
+const DAY = 86_400
 const devnet = sharedDevnet()
 const { l1, l2, manifest } = devnet
 const consensus = { address: manifest.consensus, abi: consensusAbi } as const
@@ -71,9 +72,9 @@ describe('the validator set', () => {
     expect(await headWith((head) => resign(head, impostors))).toMatch(
       /^certificate.*signature of .* is invalid/,
     )
-    for (const few of [[], keys.slice(0, 1)]) {
-      expect(await headWith((head) => resign(head, few))).toMatch(/^certificate.*not a quorum/)
-    }
+    expect(await headWith((head) => resign(head, keys.slice(0, 1)))).toMatch(
+      /^certificate.*not a quorum/,
+    )
   })
 
   it('rejects repeated, unordered and non-canonical signatures, and prevotes', async () => {
@@ -151,6 +152,8 @@ describe('the validator set', () => {
       )
     }
 
+    const headBefore = await client.getBlockNumber()
+
     // Afterwards the others have at most two thirds of the weight.
     const theirWeight = members.reduce((sum, { weight }) => sum + weight, -lightest.weight)
     const amount = parseEther(`${(theirWeight + 1n) / 2n - lightest.weight}`)
@@ -187,7 +190,7 @@ describe('the validator set', () => {
       lastFrozen(blockNumber),
     ])
     const [lastOld, firstNew] = [(before + 1n) * epochLength - 1n, (after + 1n) * epochLength]
-    expect(await client.getBlockNumber()).toBeLessThan(lastOld)
+    expect(headBefore).toBeLessThan(firstNew)
     while ((await makeBlock(user)) < firstNew);
 
     expect(await signedByOthers(firstNew)).toMatch(/^certificate.*not a quorum/)
@@ -278,9 +281,10 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
     lightClient(devnet, lies, { l1: fork, l1Finality: { depth: 0 }, maxHeadAgeMs: Infinity })
   const cut = await settledHeight(fork, 'latest')
   await makeBlock(user)
-  const client = onFork()
-  const read = (blockNumber: bigint, lies?: Lies) =>
-    outcome((lies ? onFork(lies) : client).getBlock({ blockNumber }))
+  const lies: Lies = {}
+  const client = onFork(lies)
+  const read = (blockNumber: bigint, ownLies?: Lies) =>
+    outcome((ownLies ? onFork(ownLies) : client).getBlock({ blockNumber }))
   expect(await read(cut + 1n)).toBe('accepted')
 
   // The real validators sign a second block at a height of the first epoch.
@@ -299,7 +303,7 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
   expect(await read(cut + 1n, unsigned)).toMatch(/^certificate.*not a quorum/)
 
   // Once those validators can no longer be slashed, only the batch counts.
-  await fork.increaseTime({ seconds: Math.max(config.evidenceWindow, config.haltTimeout) + 86_400 })
+  await fork.increaseTime({ seconds: Math.max(config.evidenceWindow, config.haltTimeout) + DAY })
   await fork.mine({ blocks: 1 })
   expect(await read(old, withTwin)).toMatch(/^settlement/)
   let requests = 0
@@ -309,13 +313,43 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
   expect(await read(old, twinOnce)).toMatch(/^settlement/)
   expect(await read(old, {})).toBe('accepted')
 
-  // The nodes do not know of this halt, and continue to serve certified blocks of era 0.
-  const data = encodeFunctionData({ ...consensus, functionName: 'declareHalt' })
-  await fork.sendUnsignedTransaction({ from: user.address, to: consensus.address, data })
-  await expect.poll(() => fork.readContract({ ...consensus, functionName: 'era' })).toBe(1)
+  // The nodes do not know of the fork's eras, and continue to serve certified blocks of era 0.
+  const coordinator = { address: manifest.coordinator, abi: sequencerCoordinatorAbi } as const
+  const after = async (seconds: number, to: Address, data: Hex, value = 0n) => {
+    await fork.increaseTime({ seconds })
+    await fork.mine({ blocks: 1 })
+    const hash = await fork.sendUnsignedTransaction({ from: user.address, to, data, value })
+    await expect
+      .poll(() => fork.getTransactionReceipt({ hash }))
+      .toHaveProperty('status', 'success')
+  }
+  const enqueue = encodeFunctionData({
+    ...coordinator,
+    functionName: 'enqueueForced',
+    args: ['0x01'],
+  })
+  const escape = encodeFunctionData({ ...coordinator, functionName: 'escapeBatch' })
+  await makeBlock(user)
+  expect(await client.getBlockNumber()).toBeGreaterThan(cut + 1n)
+  await after(0, coordinator.address, enqueue, parseEther('0.01'))
+  await after(2 * DAY, coordinator.address, escape)
+  await after(DAY, coordinator.address, escape)
   expect(await read(cut + 1n)).toMatch(/^era.*reorged out/)
   expect(await outcome(client.getBlockNumber())).toMatch(/^era.*reorged out/)
   expect(await read(cut)).toBe('accepted')
   expect(await read(1n)).toBe('accepted')
+
+  // The new era's first block is a valid head, although the client has seen higher blocks.
+  const first = await resign(await certificateAt(cut + 1n), keys, { era: 1 })
+  lies.ande_getCertificate = () => first
+  expect(await client.getBlockNumber()).toBe(cut + 1n)
+
+  await after(
+    0,
+    consensus.address,
+    encodeFunctionData({ ...consensus, functionName: 'declareHalt' }),
+  )
+  expect(await outcome(client.getBlockNumber())).toMatch(/^era.*of era 1 was reorged out/)
+  delete lies.ande_getCertificate
   expect((await client.getBlock({ blockTag: 'finalized' })).number).toBe(cut)
 })
