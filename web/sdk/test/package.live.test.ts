@@ -20,7 +20,7 @@ import { build } from 'esbuild'
 import { parseEther } from 'viem'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createPool, deployToken } from '../../test-support/contracts.js'
-import { sharedDevnet } from '../../test-support/devnet.js'
+import { newKey, sharedDevnet } from '../../test-support/devnet.js'
 import { repository } from '../../test-support/process.mjs'
 import { deployReceiver, present } from './support.js'
 
@@ -126,7 +126,12 @@ describe.concurrent('the packed SDK', () => {
   test.each(PAGES.flatMap(examplesOf))(
     'runs the example at $name',
     async ({ file, code, lines }) => {
-      const user = await newUser({ l2: parseEther('1'), stakeTokens: parseEther('1000') })
+      const privateKey = newKey({ censored: code.includes('waitForDelayProof') })
+      const user = await newUser({
+        l2: parseEther('1'),
+        stakeTokens: parseEther('1000'),
+        privateKey,
+      })
       const token = code.includes('TOKEN_ADDRESS') ? await deployToken(devnet, user) : ''
       const env = { ...shared, PRIVATE_KEY: user.privateKey, TOKEN_ADDRESS: token }
       const output = await run(app, [process.execPath, file], env)

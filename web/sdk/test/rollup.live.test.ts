@@ -32,8 +32,7 @@ describe.concurrent('the rollup', () => {
     const wallet = walletThrough(account, ({ method }) => void methods.push(method))
     const receipt = await sdk.sendAndWait(wallet, { to, value: 1n })
     expect(receipt.status).toBe('success')
-    expect(methods).toContain('eth_sendRawTransactionSync')
-    expect(methods).not.toContain('eth_sendRawTransaction')
+    expect(methods).toEqual(['eth_fillTransaction', 'eth_sendRawTransactionSync'])
 
     const tooMuch = sdk.sendAndWait(l2Wallet, { to, value: parseEther('1') })
     await expectFailure(tooMuch, 'insufficient-funds', /too little ether/)
