@@ -39,7 +39,9 @@ async function fromL1({ name, rpc, l1Rpc, contracts }: Config): Promise<AndeChai
   const transport = transportOf(endpoint(L1_ENDPOINT, l1Rpc))
   const client = createClient({ transport, ccipRead: false })
   const consensus = { address: contracts.consensus, abi: consensusAbi }
-  const id = Number(await readContract(client, { ...consensus, functionName: 'l2ChainId' }))
+  const id = Number(
+    (await readContract(client, { ...consensus, functionName: 'config' })).l2ChainId,
+  )
   const l1 = { chainId: await getChainId(client), contracts }
   return defineAndeChain({ id, blockTime: DEFAULT_BLOCK_TIME, name, rpcUrl: rpc, l1 })
 }

@@ -40,7 +40,7 @@ type Input<T> = { label: string; value: T; onChange(value: T): void }
 
 /** Radio buttons that look like tabs. */
 export function Choice<T extends string>(
-  props: Input<T> & { options: Record<T, string> },
+  props: Input<NoInfer<T>> & { options: Record<T, string> },
 ): JSX.Element {
   const name = useId()
   return (

@@ -1,0 +1,205 @@
+import { getTokenPair, poolAbi } from '@ande/sdk'
+import type { Locator, Page } from 'playwright-core'
+import { erc20Abi, getAddress, parseEther, parseGwei, toHex } from 'viem'
+import { test } from 'vitest'
+import { createPool, deployToken } from '../../test-support/contracts.js'
+import { shortHex } from '../src/format.js'
+import {
+  alert,
+  button,
+  connect,
+  devnet,
+  entry,
+  newVisitor,
+  sees,
+  transfer,
+} from './support/browser.js'
+
+const { l1, l2, chain, manifest } = devnet
+
+test.concurrent(
+  'a user deposits, withdraws, closes the page, returns and claims',
+  async (context) => {
+    const { expect } = context
+    const { user, wallet, site, open, inspect } = await newVisitor(context)
+    let page = await open('bridge')
+    await connect(page)
+
+    await transfer(page, 'Deposit', '2')
+    await sees(entry(page, 'Deposit of 2 ETH'), 'Complete')
+    // A deposit delivers slightly less if another one raises the queue's fee first.
+    expect(Number(await l2.getBalance(user)) / 1e18).toBeCloseTo(2, 3)
+
+    await transfer(page, 'Withdraw', '0.5')
+    const withdrawal = () => entry(page, 'Withdrawal of 0.5 ETH')
+    await sees(withdrawal(), /about \d+ seconds left/)
+    expect(wallet.added).toMatchObject([
+      { chainId: toHex(chain.id), chainName: 'Summit', rpcUrls: [new URL('/', site.url).href] },
+    ])
+    // Without its storage, the page must find both transfers on the chains.
+    await page.evaluate(() => localStorage.clear())
+    await page.close()
+
+    page = await open('bridge')
+    await connect(page)
+    await sees(entry(page, 'Deposit of 2 ETH'), 'Complete')
+    await sees(withdrawal(), 'Ready to claim')
+    await inspect(page, 'bridge')
+    const before = await l1.getBalance(user)
+    await button(withdrawal(), 'Claim').click()
+    await sees(withdrawal(), 'Complete')
+    const claim = await devnet.onL1(wallet.sent.at(-1)?.hash ?? '0x')
+    const gas = claim.gasUsed * claim.effectiveGasPrice
+    expect(await l1.getBalance(user)).toBe(before - gas + parseEther('0.5'))
+    expect(wallet.sent.map(({ chainId }) => chainId)).toEqual([l1.chain.id, chain.id, l1.chain.id])
+  },
+)
+
+test.concurrent('a token whose name is markup goes in and out, and stays text', async (context) => {
+  const { expect } = context
+  const { user, open, inspect } = await newVisitor(context, { l2: parseEther('1') })
+  const [name, symbol] = ['<img src=x onerror=alert(1)>', '<b>T</b>']
+  const token = await deployToken(devnet, user, { name, symbol })
+  let page = await open('bridge')
+  await connect(page)
+
+  await button(page, 'Add a token').click()
+  await page.getByLabel('Token address on L1').fill(token)
+  await button(page, 'Add the token').click()
+  await sees(page, name)
+  await transfer(page, 'Deposit', '100')
+  await sees(entry(page, `Deposit of 100 ${symbol}`), 'Complete')
+  await transfer(page, 'Withdraw', '101')
+  expect(await alert(page, `Not enough ${symbol}`)).toContain(`you have 100 ${symbol} on Summit`)
+  await transfer(page, 'Withdraw', '5')
+  await sees(page, `Your withdrawal of 5 ${symbol} is sent`)
+  await inspect(page, 'token')
+  expect(await page.locator('main img, main b').count()).toBe(0)
+  await page.close()
+
+  // The page reconnects the wallet by itself.
+  page = await open('bridge')
+  const withdrawal = entry(page, `Withdrawal of 5 ${symbol}`)
+  await button(withdrawal, 'Claim').click()
+  await sees(withdrawal, 'Complete')
+  const pair = await getTokenPair(l1, { l2Client: l2, token })
+  const balance = { abi: erc20Abi, functionName: 'balanceOf', args: [user.address] } as const
+  expect(await l1.readContract({ ...balance, address: token })).toBe(parseEther('999905'))
+  expect(await l2.readContract({ ...balance, address: pair?.l2Token ?? '0x' })).toBe(
+    parseEther('95'),
+  )
+})
+
+/** Presses Tab until the element has the focus. */
+async function tabTo(page: Page, target: Locator): Promise<void> {
+  await target.waitFor()
+  for (let presses = 0; presses < 100; presses++) {
+    if (await target.evaluate((element) => element === document.activeElement)) return
+    await page.keyboard.press('Tab')
+  }
+  throw new Error(`Tab does not reach ${target}`)
+}
+
+test.concurrent('a user stakes in a pool and redeems, by keyboard only', async (context) => {
+  const { expect } = context
+  const { user, open, inspect } = await newVisitor(context, { stakeTokens: parseEther('500') })
+  const operator = await devnet.newUser({ stakeTokens: parseEther('100') })
+  const pool = await createPool(devnet, operator, { bond: parseEther('100') })
+  const balanceIn = (address: typeof pool) =>
+    l1.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [user.address] })
+  const page = await open('bridge')
+  const press = async (target: Locator, key = 'Enter') => {
+    await tabTo(page, target)
+    await page.keyboard.press(key)
+  }
+  const type = async (target: Locator, text: string) => {
+    await tabTo(page, target)
+    await page.keyboard.insertText(text)
+  }
+
+  await press(button(page, 'Connect'))
+  await press(button(page, 'Test Wallet'))
+  await page.getByRole('dialog').waitFor({ state: 'hidden' })
+  await press(page.getByRole('link', { name: 'Stake' }))
+  await page.locator('h1:focus', { hasText: 'Stake in a pool' }).waitFor()
+  await type(page.getByLabel('Pool address'), pool)
+  await page.keyboard.press('Enter')
+  await sees(page, 'This is a pool of this chain')
+  const item = entry(page, `Pool ${shortHex(pool)}`)
+  await press(button(item, 'Stake'))
+  await type(page.getByLabel('Amount'), '300')
+  await page.keyboard.press('Enter')
+  expect(await alert(page, 'Confirm the risks')).toContain('tick the box')
+  await inspect(page, 'stake-dialog')
+  await press(page.getByRole('checkbox'), 'Space')
+  await press(button(page.getByRole('dialog'), 'Stake'))
+  await sees(item, 'Your stake: 300 ')
+  expect(await balanceIn(pool)).toBe(parseEther('300'))
+  await inspect(page, 'stake')
+
+  await devnet.onL1(
+    operator.l1Wallet.writeContract({ address: pool, abi: poolAbi, functionName: 'exit' }),
+  )
+  await press(item.getByRole('button', { name: 'Redeem 300' }))
+  await sees(item, 'The tokens are back in your account')
+  expect(await balanceIn(manifest.token)).toBe(parseEther('500'))
+
+  await page.getByLabel('Pool address').fill(manifest.token)
+  await button(page, 'Find the pool').click()
+  expect(await alert(page, 'is not a pool of this chain')).toContain('Send it no tokens')
+})
+
+test.concurrent('a user forces a pasted transaction and one from the wallet', async (context) => {
+  const { expect } = context
+  const { user, wallet, open, inspect } = await newVisitor(context, { l2: parseEther('1') })
+  const to = getAddress((await devnet.newUser()).address)
+  const payment = { to, value: parseEther('0.25'), gas: 21_000n, nonce: 0, chainId: chain.id }
+  const raw = await user.account.signTransaction({ ...payment, maxFeePerGas: parseGwei('10') })
+  const page = await open('force')
+  await connect(page)
+  const paste = async (text: string) => {
+    await page.getByLabel('Signed transaction').fill(text)
+    await button(page, 'Review').click()
+  }
+  const [dialog, forced] = [page.getByRole('dialog'), entry(page, 'Forced transaction')]
+
+  await paste(raw)
+  for (const text of [user.address, to, '0.25 ETH']) await sees(dialog, text)
+  expect(wallet.sent).toEqual([])
+  await inspect(page, 'force-review')
+  await button(dialog, 'Queue on L1').click()
+  await sees(forced, 'Complete')
+  expect(await l2.getBalance({ address: to })).toBe(parseEther('0.25'))
+  await inspect(page, 'force')
+
+  await paste(raw)
+  await sees(dialog, 'The sender has already used nonce 0')
+  await page.keyboard.press('Escape')
+
+  await page.getByRole('radio', { name: 'Sign it here' }).check()
+  await page.getByLabel('Recipient').fill(to)
+  await page.getByLabel('Amount').fill('0.5')
+  await button(page, 'Sign and review').click()
+  expect(await alert(page, 'cannot sign without sending')).toContain('Paste it')
+  wallet.signsWithoutSending = true
+  await button(page, 'Sign and review').click()
+  await button(dialog, 'Queue on L1').click()
+  await sees(forced.nth(1), 'Complete')
+  await sees(forced.nth(0), 'Complete')
+  expect(await l2.getBalance({ address: to })).toBe(parseEther('0.75'))
+  expect(wallet.sent.map(({ chainId }) => chainId)).toEqual([l1.chain.id, l1.chain.id])
+})
+
+test.concurrent('without portal.json, the page reads L1 through the wallet', async (context) => {
+  const { site, open } = await newVisitor(context)
+  site.config = undefined
+  const page = await open('bridge')
+  await sees(page, 'This portal reads L1 through your wallet')
+  await connect(page)
+  await transfer(page, 'Deposit', '1')
+  await sees(entry(page, 'Deposit of 1 ETH'), 'Complete')
+  await transfer(page, 'Withdraw', '0.25')
+  await sees(page, 'Your withdrawal of 0.25 ETH is sent')
+  await button(page, 'Switch to L1').click()
+  await sees(entry(page, 'Withdrawal of 0.25 ETH'), /In progress|Ready to claim/)
+})
