@@ -1,0 +1,43 @@
+import type { Page, SearchParameters } from '@ande/sdk'
+import { expect, test } from 'vitest'
+import { LogSearch } from '../src/search.js'
+
+const PAGE_BLOCKS = 1_000n
+
+/** A chain whose logs are their block numbers. It counts the blocks that a search reads. */
+function fakeChain(head: bigint, logs: bigint[]) {
+  const chain = { head, logs, blocksRead: 0n }
+  async function page({ fromBlock = 0n, toBlock = 0n }: SearchParameters): Promise<Page<bigint>> {
+    const first = toBlock - fromBlock < PAGE_BLOCKS ? fromBlock : toBlock - PAGE_BLOCKS + 1n
+    chain.blocksRead += toBlock - first + 1n
+    const items = chain.logs.filter((block) => block >= first && block <= toBlock).toReversed()
+    const next = { fromBlock, toBlock: first - 1n, blockRange: PAGE_BLOCKS }
+    return { items, next: first > fromBlock ? next : null }
+  }
+  return { chain, search: new LogSearch({ head: async () => chain.head, page }) }
+}
+
+test('finds each log once while the chain grows, without reading old blocks again', async () => {
+  const { chain, search } = fakeChain(0n, [0n])
+  for (let step = 0; step < 40; step++) {
+    for (let count = 0; count < 37; count++) chain.logs.push(++chain.head)
+    chain.blocksRead = 0n
+    expect(await search.update()).toEqual({ items: chain.logs.toReversed(), hasOlder: false })
+    expect(chain.blocksRead).toBeLessThan(300n)
+  }
+})
+
+test('reads older blocks only on request', async () => {
+  const { search } = fakeChain(2_000n, [5n, 1_500n, 1_999n])
+  await search.update()
+  expect(await search.update()).toEqual({ items: [1_999n, 1_500n], hasOlder: true })
+  search.extend()
+  expect(await search.update()).toEqual({ items: [1_999n, 1_500n, 5n], hasOlder: false })
+})
+
+test('drops a log that a reorg removed, and catches up after a long absence', async () => {
+  const { chain, search } = fakeChain(500n, [10n, 490n])
+  await search.update()
+  Object.assign(chain, { head: 5_000n, logs: [10n, 495n, 4_000n] })
+  expect((await search.update()).items).toEqual([4_000n, 495n, 10n])
+})
