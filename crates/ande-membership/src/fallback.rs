@@ -18,7 +18,7 @@ use ande_config::{ClusterConfig, ClusterMember, Fallback, Mode, NodeConfig, gene
 
 use crate::{
     error::MembershipError,
-    phases::{ERA_ROOM, chain_identity, next_height},
+    phases::{ERA_ROOM, chain_identity},
 };
 
 /// Creates a fallback in which `members` replace the contract's validators from height `first` on,
@@ -129,6 +129,17 @@ pub(crate) async fn has_begun(
     Ok(is_free && chain.eras().await?.iter().any(|start| start.era == cluster.era))
 }
 
+/// Whether the chain has every block below `first`. Blocks that a new era has reorged out do not
+/// count: they are still stored if the node stopped right after it read that era, and are dropped
+/// later in this start.
+async fn has_reached(chain: &ChainReader, first: Height) -> Result<bool, MembershipError> {
+    let Some(tip) = chain.tip().await? else { return Ok(false) };
+    let eras = chain.eras().await?;
+    let is_reorged =
+        eras.iter().any(|start| start.first < first && start.era > tip.block.header.era);
+    Ok(tip.block.height().next() >= first && !is_reorged)
+}
+
 /// Hands the chain over to the fallback cluster if its first height is next, and returns the
 /// configuration that then applies.
 ///
@@ -148,7 +159,7 @@ pub async fn begin_fallback(
     };
     let Some(chain) = ChainReader::find(&config.data_dir).await? else { return Ok(config) };
     let (first, era) = (cluster.first, cluster.era);
-    let is_due = next_height(Some(&chain)).await? >= first;
+    let is_due = has_reached(&chain, first).await?;
     match unverified {
         Some(fault) if is_due && !is_trusted => return Err(fault.into()),
         // The node follows the contract up to the first height, and verifies again with what it has

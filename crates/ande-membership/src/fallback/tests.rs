@@ -1,6 +1,6 @@
 use ande_config::{RawCluster, RawConfig, usable};
 use ande_primitives::{Committee, Epoch, EpochSet, Member};
-use ande_store::Store;
+use ande_store::{EraStart, Store};
 use futures::FutureExt as _;
 use tempfile::TempDir;
 
@@ -142,6 +142,20 @@ async fn what_cannot_be_verified_needs_the_flag_once_it_is_due() {
 
     let empty = Stopped(tempfile::tempdir().unwrap());
     assert_eq!(empty.start(&[empty.signed(5, 0)], false).await, Ok(false));
+}
+
+/// Otherwise the node would finalize those blocks, drop them, and wait for them permanently.
+#[tokio::test]
+async fn a_fallback_does_not_build_on_blocks_that_a_new_era_has_reorged_out() {
+    for (era_first, is_due) in [(3, false), (4, true)] {
+        let node = Stopped::new(Some(owner().address())).await;
+        let store =
+            Store::open(&node.config(&[]).data_dir, test_support::identity()).await.unwrap();
+        let era = EraStart { era: Era(1), first: Height(era_first), forced_up_to: 0, l1_block: 1 };
+        store.put_eras(&[era]).await.unwrap();
+        store.close().await;
+        assert_eq!(node.start(&[node.signed(4, 0)], false).await, Ok(is_due), "{era_first}");
+    }
 }
 
 /// Released versions obeyed files that this one rejects.
