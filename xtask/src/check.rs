@@ -5,7 +5,7 @@ use std::{fs, process::Command, thread::available_parallelism, time::Instant};
 use eyre::Result;
 
 use crate::{
-    dist, docs, floors, generate, kubernetes, links, rules, setup,
+    dist, docs, floors, generate, kubernetes, links, model, rules, setup,
     soak::CAMPAIGNS,
     steps::{
         self, both, cargo, forge, patient, root, seconds, step, step_beside, target_dir, timed,
@@ -57,6 +57,8 @@ pub(crate) fn run() -> Result<()> {
                 &mut generate::command(&["contracts", "--check"]),
             )?;
             step_beside("build the contracts", forge().args(["build", "--sizes"]))?;
+            model::simulate(&[])?;
+            model::replay_on_contracts()?;
             // Otherwise three tests of the documents compile them, at the same time and beside clusters.
             step_beside(
                 "build the contracts from their own directory",

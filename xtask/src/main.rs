@@ -11,6 +11,7 @@ mod fuzz;
 mod generate;
 mod kubernetes;
 mod links;
+mod model;
 mod mutants;
 mod prove;
 mod reference;
@@ -72,6 +73,8 @@ enum Task {
     Fuzz(fuzz::Options),
     /// Run clusters in which two nodes share a validator key, under seeded partitions and restarts.
     Twins(twins::Options),
+    /// Simulate the Quint models with a new seed, and replay their traces on the real code.
+    Model(model::Options),
     /// Break the contracts in known places; the tests must notice each.
     Mutants {
         /// What to break.
@@ -145,6 +148,7 @@ fn main() -> ExitCode {
             .map(|()| ExitCode::SUCCESS),
         Task::Fuzz(options) => fuzz::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Twins(options) => twins::run(&options).map(|()| ExitCode::SUCCESS),
+        Task::Model(options) => model::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Dist(options) => dist::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Gen { check } => generated(check).map(|()| ExitCode::SUCCESS),
     };

@@ -57,6 +57,11 @@ pub(crate) fn dashboards() -> Result<()> {
     node_modules(&root().join("tools/grafana-schema"), "install Grafana's schema (npm)")
 }
 
+/// Prepares the simulation of the Quint models.
+pub(crate) fn model() -> Result<()> {
+    node_modules(&root().join("model"), "install Quint (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;

@@ -47,6 +47,8 @@ mod fraud_log;
 mod imported_state;
 mod last_failure;
 mod links;
+#[cfg(test)]
+mod model_tests;
 pub mod pruner;
 mod rebuild_state;
 mod restore;

@@ -1,0 +1,57 @@
+//! `cargo xtask model`: simulates the Quint models, and replays their traces on the real code.
+
+use std::{
+    process::Command,
+    time::{SystemTime, UNIX_EPOCH},
+};
+
+use eyre::Result;
+
+use crate::{
+    check::{FEATURES, PRODUCT},
+    setup,
+    steps::{cargo, forge, root, step},
+};
+
+#[derive(Debug, clap::Args)]
+pub(crate) struct Options {
+    /// Seed of the simulation [default: the current time].
+    #[arg(long)]
+    seed: Option<u64>,
+    /// How many times more traces to simulate than the checks do.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
+    scale: u32,
+    /// Use the seed and the scale of the checks.
+    #[arg(long, conflicts_with_all = ["seed", "scale"])]
+    quick: bool,
+}
+
+pub(crate) fn run(options: &Options) -> Result<()> {
+    setup::contracts()?;
+    if options.quick {
+        simulate(&[])?;
+    } else {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
+        let (seed, scale) = (options.seed.unwrap_or(now).to_string(), options.scale.to_string());
+        println!("==> repeat this run with: cargo xtask model --seed {seed} --scale {scale}");
+        simulate(&["--seed", &seed, "--scale", &scale])?;
+    }
+    replay_on_contracts()?;
+    let mut test = cargo();
+    test.args(["test", "--locked"]).args(PRODUCT).args(FEATURES).args(["--lib", "--test", "it"]);
+    step("replay the model's traces (Rust)", test.args(["--", "--quiet", "the_model_does"]))
+}
+
+/// Checks the models' types and invariants, and writes the traces that the replays read.
+pub(crate) fn simulate(args: &[&str]) -> Result<()> {
+    setup::model()?;
+    let mut node = Command::new("node");
+    step("simulate the Quint models", node.arg("model/check.mjs").args(args).current_dir(root()))
+}
+
+/// Only the profile `model` runs this test, so that `forge test` works without traces.
+pub(crate) fn replay_on_contracts() -> Result<()> {
+    let mut test = forge();
+    test.args(["test", "--match-path", "contracts/test/model/*"]).env("FOUNDRY_PROFILE", "model");
+    step("replay the model's traces (contracts)", &mut test)
+}
