@@ -31,11 +31,17 @@ module settlement_machine {
     catchUpEnd: int,
   }
 
+  /// A batch that is valid, except perhaps for its forced transactions.
+  pure def nextBatch(s: L1, forced: int): Batch =
+    { era: s.era, endHeight: s.postedHeight + 1, signers: ALL, forced: forced }
+
   pure def report(s: L1, call: Call, error: str): Report = {
     call: call,
     error: error,
-    probes: [DeclareHalt, Relaunch, EscapeBatch, FreezeEpoch(s.sets.length())]
-      .foldl([], (probes, probe) => probes.append({ call: probe, error: s.errorOf(probe) })),
+    probes: [
+      DeclareHalt, Relaunch, EscapeBatch, FreezeEpoch(s.sets.length()),
+      SubmitBatch({ ...s.nextBatch(0), signers: TWO_THIRDS }),
+    ].foldl([], (probes, probe) => probes.append({ call: probe, error: s.errorOf(probe) })),
     state: s,
     escapableAt: s.queue.nextEscape(s.lastBatchAt).at,
     catchUpEnd: s.queue.catchUpEnd(s.lastBatchAt, s.now),
@@ -73,24 +79,21 @@ module settlement_machine {
 
   /// Time jumps to a deadline or to the second before it, where mistakes show.
   action wait = {
+    val oldest = if (l1.queue.waiting() > 0) l1.queue.deadlines[0] else 0
     val deadlines = Set(
       l1.now + HOUR / 2 + 1, l1.haltDue(), l1.haltedAt + RETURN_TIME, l1.rollCallAt + RETURN_TIME,
       l1.queue.nextEscape(l1.lastBatchAt).at, l1.queue.catchUpUntil,
-      if (l1.queue.waiting() > 0) l1.queue.deadlines[0] else 0
+      oldest, oldest + DAY
     ).union(ALL.filter(id => l1.status.get(id) == Exiting).map(id => l1.seenAt.get(id) + MAX_DUTY))
     nondet deadline = deadlines.filter(time => time > l1.now).oneOf()
     nondet early = Set(0, 1).oneOf()
     send(WaitUntil(max(deadline - early, l1.now + 1)), false)
   }
 
-  /// A batch that is valid, except perhaps for its forced transactions.
-  def nextBatch(forced: int): Batch =
-    { era: l1.era, endHeight: l1.postedHeight + 1, signers: ALL, forced: forced }
-
   action submitBatch(mayRevert: bool): bool = {
     nondet forced = Set(0, min(l1.queue.waiting(), MAX_PER_BATCH)).oneOf()
     nondet signers = ALL.powerset().oneOf()
-    val batch = nextBatch(forced)
+    val batch = l1.nextBatch(forced)
     nondet odd = Set(
       { ...batch, signers: signers },
       { ...batch, era: max(l1.era - 1, 0) },

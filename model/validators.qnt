@@ -2,11 +2,12 @@
 module validators {
   type Id = int
 
-  /// Stake in tokens. Validator 1 has less than half, and 1 and 3 together have exactly two thirds
-  /// of the first four.
+  /// Stake in tokens. Validator 1 has more than a third and less than half.
   pure val STAKE = Map(1 -> 46, 2 -> 22, 3 -> 20, 4 -> 11, 5 -> 10)
   pure val ALL = STAKE.keys()
   pure val FOUNDERS = Set(1, 2, 3, 4)
+  /// Exactly two thirds of the founders' stake, which is not a quorum.
+  pure val TWO_THIRDS = Set(1, 3)
   /// Height h is in epoch h / EPOCH_LENGTH. Height 0 is the genesis.
   pure val EPOCH_LENGTH = 2
 

@@ -76,16 +76,21 @@ contract ModelReplay is ConsensusFixture {
     }
 
     function test_theContractsAcceptAndRejectWhatTheModelDoes() external {
-        while (this.replayLine()) {}
+        uint256 blank = VM.snapshotState();
+        while (this.replayLine(line + 1, blank)) {}
         assertGt(line, 0, "steps in the traces");
     }
 
     /// @dev External, so that each step has its own memory.
+    /// @param blank Snapshot from which each trace starts. Without it the probes would copy an ever larger state.
     /// @return replayed False at the end of the traces.
-    function replayLine() external returns (bool replayed) {
+    function replayLine(uint256 number, uint256 blank) external returns (bool replayed) {
         string memory step = TRACE_VM.readLine(TRACES);
         if (bytes(step).length == 0) return false;
-        ++line;
+        if (keccak256(bytes(TRACE_VM.parseJsonString(step, ".call.tag"))) == keccak256("Deploy")) {
+            VM.revertToState(blank);
+        }
+        line = number;
         _attempt(step, "$");
         _compareState(step);
         for (uint256 i = 0; TRACE_VM.keyExistsJson(step, _at(".probes", i)); ++i) {
@@ -100,7 +105,7 @@ contract ModelReplay is ConsensusFixture {
     function send(string calldata step, string calldata name, string calldata value) external {
         bytes32 call = keccak256(bytes(name));
         if (call == keccak256("Deploy")) return _deploy(step);
-        if (call == keccak256("SubmitBatch")) return _submitBatch(step);
+        if (call == keccak256("SubmitBatch")) return _submitBatch(step, value);
         if (call == keccak256("EscapeBatch")) return coordinator.escapeBatch();
         if (call == keccak256("DeclareHalt")) return consensus.declareHalt();
         if (call == keccak256("Relaunch")) return consensus.relaunch();
@@ -149,14 +154,14 @@ contract ModelReplay is ConsensusFixture {
         consensus.launch();
     }
 
-    function _submitBatch(string memory step) private {
-        Submission memory s = nextBatch(uint64(VM.parseJsonUint(step, ".call.value.endHeight")), "data");
-        s.header.era = uint32(VM.parseJsonUint(step, ".call.value.era"));
-        s.header.forcedUpTo += uint64(VM.parseJsonUint(step, ".call.value.forced"));
+    function _submitBatch(string memory step, string memory value) private {
+        Submission memory s = nextBatch(uint64(VM.parseJsonUint(step, string.concat(value, ".endHeight"))), "data");
+        s.header.era = uint32(VM.parseJsonUint(step, string.concat(value, ".era")));
+        s.header.forcedUpTo += uint64(VM.parseJsonUint(step, string.concat(value, ".forced")));
         (, uint64 tail,,) = coordinator.forcedState();
         if (s.header.forcedUpTo <= tail) consume(s, s.header.forcedUpTo);
         if (consensus.setIdOf(s.header.epoch) != 0) {
-            uint256 ids = _bitmap(VM.parseJsonUintArray(step, ".call.value.signers"));
+            uint256 ids = _bitmap(VM.parseJsonUintArray(step, string.concat(value, ".signers")));
             SetMember[] memory members = consensus.getValidatorSet(s.header.epoch);
             uint256 signers = 0;
             for (uint256 i = 0; i < members.length; ++i) {
