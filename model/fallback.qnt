@@ -76,7 +76,10 @@ module fallback_machine {
     nondet first = 1.to(dir.latest() + 1).filter(it => it > dir.finalized and it >= dir.eraStarts[lastEra]).oneOf()
     all {
       followsL1,
-      record(StoreEra({ era: lastEra + 1, first: first }), dir, { ...dir, eraStarts: dir.eraStarts.append(first) }, true),
+      record(
+        StoreEra({ era: lastEra + 1, first: first }),
+        dir, { ...dir, eraStarts: dir.eraStarts.append(first) }, true
+      ),
     }
   }
 

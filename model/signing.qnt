@@ -46,7 +46,10 @@ module signing_machine {
 
   action record(event: Event, after: int -> Validator): bool = all {
     nodes' = after,
-    replay' = { event: event, highWater: [1, 2, 3].foldl([], (marks, id) => marks.append(after.get(id).memory.highWater)) },
+    replay' = {
+      event: event,
+      highWater: [1, 2, 3].foldl([], (marks, id) => marks.append(after.get(id).memory.highWater)),
+    },
   }
 
   action init = record(Create, IDS.mapBy(_ => {
@@ -195,10 +198,12 @@ module signing_machine {
     | _ => false
   }
 
-  observation certifiedInSecondRound = lastVote.slot.round == 1 and lastVote.slot.kind == PRECOMMIT and hasQuorum(lastVote)
+  observation certifiedInSecondRound =
+    lastVote.slot.round == 1 and lastVote.slot.kind == PRECOMMIT and hasQuorum(lastVote)
   observation certifiedInLaterEra = lastVote.slot.era > 0 and certifiedThere != Set()
   observation secondVoteRejected = rejected(r => r.votes.exists(vote => vote.slot == lastVote.slot))
-  observation oldRoundRejected = rejected(r => r.votes.forall(vote => vote.slot != lastVote.slot) and lastVote.slot.precedes(r.highWater))
+  observation oldRoundRejected =
+    rejected(r => r.votes.forall(vote => vote.slot != lastVote.slot) and lastVote.slot.precedes(r.highWater))
   observation closedHeightRejected = rejected(r => r.highWater.precedes(lastVote.slot))
   observation signatureLostInCrash = IDS.exists(id => not(nodes.get(id).disk.votes.subseteq(nodes.get(id).sentVotes)))
   observation checkpointLeftWindow = nodes.get(1).memory.checkpoints != nodes.get(1).sentCheckpoints

@@ -15,7 +15,7 @@ pub(crate) fn steps<T: DeserializeOwned>(model: &str) -> Vec<(T, String)> {
     assert!(!text.is_empty(), "the traces of {model} are empty");
     let step = |(number, line)| {
         let place = format!("model/traces/{model}.jsonl:{number}: {line}");
-        (serde_json::from_str(line).expect(&place), place)
+        (serde_json::from_str(line).unwrap_or_else(|error| panic!("{error} at {place}")), place)
     };
     (1..).zip(text.lines()).map(step).collect()
 }
