@@ -64,6 +64,11 @@ pub(crate) fn web() -> Result<()> {
     node_modules(&root().join("web"), "install the tools of the SDK and the portal (npm)")
 }
 
+/// Prepares the simulation of the Quint models.
+pub(crate) fn model() -> Result<()> {
+    node_modules(&root().join("model"), "install Quint (npm)")
+}
+
 /// Prepares a local network.
 pub(crate) fn network() -> Result<()> {
     install(&[&COMPILERS[..], &NETWORK].concat())?;
