@@ -15,12 +15,15 @@ fn size(committee: &Committee) -> u32 {
     u32::try_from(committee.size()).unwrap_or(1).max(1)
 }
 
-pub(crate) fn first(committee: &Committee, signer: Address) -> u32 {
+/// The first attempt of a poster.
+#[must_use]
+pub fn first(committee: &Committee, signer: Address) -> u32 {
     u32::try_from(committee.index_of(signer).unwrap_or(0)).unwrap_or(0)
 }
 
 /// The same poster's next one; none when nobody would sign it.
-pub(crate) fn next(committee: &Committee, attempt: u32) -> Option<u32> {
+#[must_use]
+pub fn next(committee: &Committee, attempt: u32) -> Option<u32> {
     attempt.checked_add(size(committee)).filter(|next| is_allowed(committee, *next))
 }
 

@@ -53,7 +53,7 @@
 //! [`begin_after`].
 
 mod accepted;
-mod attempt;
+pub mod attempt;
 mod background;
 mod batch_tracker;
 mod batcher;
@@ -94,3 +94,4 @@ pub use error::BatcherError;
 pub use ledger::Ledger;
 pub use recut::follow_cut_rules;
 pub use report::ReportReader;
+pub use turn::posting_rank;

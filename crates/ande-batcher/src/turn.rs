@@ -26,7 +26,8 @@ pub(crate) fn step(takeover: Duration, view: &L1View) -> Duration {
 
 /// Place of `signer` in the posting order of a batch: the proposer of its last block, then the ones
 /// who would replace it, in schedule order. None outside the committee.
-pub(crate) fn posting_rank(set: &EpochSet, header: &BatchHeader, signer: Address) -> Option<u32> {
+#[must_use]
+pub fn posting_rank(set: &EpochSet, header: &BatchHeader, signer: Address) -> Option<u32> {
     let first = header.term.skip().0;
     let size = u32::try_from(set.committee.size()).ok()?;
     // As many skips as there are members visit everyone once.

@@ -5,7 +5,7 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use ande_consensus_api::{EngineError, PeerAddress};
 use async_trait::async_trait;
-use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor, spawn_wal_actor};
+use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor};
 use malachitebft_config::ConsensusConfig;
 use malachitebft_core_types::{CommitCertificate, SignedMessage, ThresholdParams, ValuePayload};
 use malachitebft_engine::{
@@ -38,6 +38,7 @@ use crate::{
     config::BftConfig,
     context::{Address, BlockHash, Ctx, Height, Proposal, Vote},
     network::{Network, Progress, QUEUED_PER_HEIGHT},
+    platform::Machine,
     signing::{EngineSigner, EngineVerifier, LoggedSigner},
     wire::ProposalPart,
 };
@@ -172,6 +173,7 @@ pub(crate) struct Mailboxes {
 
 /// Arguments for starting the actors.
 pub(crate) struct Parts {
+    pub platform: Arc<dyn Machine>,
     pub config: BftConfig,
     pub peers: watch::Receiver<Vec<PeerAddress>>,
     pub progress: watch::Receiver<Option<Progress>>,
@@ -248,7 +250,7 @@ async fn spawn(
     registry: &SharedRegistry,
     cells: &mut Vec<ActorCell>,
 ) -> Result<(Mailboxes, Inboxes), EngineError> {
-    let Parts { config, peers, progress, identity, address, verifier, signer } = parts;
+    let Parts { platform, config, peers, progress, identity, address, verifier, signer } = parts;
     let consensus_config = ConsensusConfig {
         value_payload: malachitebft_config::ValuePayload::ProposalAndParts,
         queue_per_height_capacity: QUEUED_PER_HEIGHT,
@@ -261,13 +263,13 @@ async fn spawn(
     };
 
     let log = config.log_path();
-    let wal =
-        spawn_wal_actor(&Ctx, Codec, &log, registry, node.clone()).await.map_err(|error| {
-            EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
-        })?;
+    let wal = platform.start_engine_wal(&log, registry, node.clone()).await.map_err(|error| {
+        EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
+    })?;
     keep(wal.get_cell());
 
-    let network = Network::start(&config, &identity, peers, progress, verifier.clone(), registry);
+    let network =
+        Network::start(&*platform, &config, &identity, peers, progress, verifier.clone(), registry);
     let network = network.await.map_err(|error| {
         let listen = config.listen;
         EngineError::Start(format!("cannot start the network on {listen}: {error}"))

@@ -22,6 +22,7 @@ use crate::{
     context::Address,
     height_sets::HeightSets,
     network::advertised_name,
+    platform::{Machine, Platform, System, WalStorage},
     service::Service,
     signing::{EarlierVotes, EngineSigner, EngineVerifier},
 };
@@ -37,6 +38,7 @@ pub struct BftEngine {
     links: Option<Arc<dyn ShareLinks>>,
     handed: Option<mpsc::Receiver<(NodeId, Bytes)>>,
     view: watch::Sender<View>,
+    platform: Arc<dyn Machine>,
 }
 
 impl core::fmt::Debug for BftEngine {
@@ -65,7 +67,15 @@ impl BftEngine {
             )));
         }
         let view = watch::Sender::new(View::default());
-        Ok(Self { config, signer, peers, links: None, handed: None, view })
+        Ok(Self {
+            config,
+            signer,
+            peers,
+            links: None,
+            handed: None,
+            view,
+            platform: Arc::new(System),
+        })
     }
 
     /// Sends large blocks as shares over `links`. `handed` delivers the shares that other nodes
@@ -85,10 +95,15 @@ impl BftEngine {
         Self { view, ..self }
     }
 
+    /// Replaces the network, the WAL file and the blocking threads.
+    #[must_use]
+    pub fn with_platform(self, platform: Arc<impl Platform + WalStorage>) -> Self {
+        Self { platform, ..self }
+    }
+
     async fn start(&mut self, app: Arc<dyn Application>) -> Result<(Service, Actors), EngineError> {
         let start = |error: &dyn core::fmt::Display| EngineError::Start(error.to_string());
-        // Bind first, because libp2p would silently share the port with another process.
-        std::net::TcpListener::bind(self.config.listen).map_err(|error| {
+        self.platform.check_port(self.config.listen).map_err(|error| {
             EngineError::Start(format!("cannot listen on {}: {error}", self.config.listen))
         })?;
         let domain = self.signer.domain().clone();
@@ -98,7 +113,9 @@ impl BftEngine {
         let earlier = EarlierVotes::new(earlier);
         let signer = EngineSigner::new(self.signer.clone(), height_sets.clone(), faults)
             .honouring(earlier.clone());
-        let verifier = EngineVerifier::new(domain.clone(), height_sets.clone()).informing(earlier);
+        let verifier = EngineVerifier::new(domain.clone(), height_sets.clone())
+            .informing(earlier)
+            .on(self.platform.clone());
 
         let node_key = &self.config.node_key;
         let peer = peer_id(node_key.id()).map_err(|error| start(&error))?;
@@ -113,6 +130,7 @@ impl BftEngine {
         );
         let progress = watch::Sender::new(None);
         let (actors, inboxes) = Actors::start(Parts {
+            platform: self.platform.clone(),
             config: self.config.clone(),
             peers: self.peers.clone(),
             progress: progress.subscribe(),
@@ -128,6 +146,7 @@ impl BftEngine {
         );
         let service = Service::new(crate::service::Setup {
             app,
+            platform: self.platform.clone(),
             config: self.config.clone(),
             domain,
             address,

@@ -2,8 +2,8 @@
 //!
 //! [`BftEngine`] implements [`OrderingEngine`](ande_consensus_api::OrderingEngine) and is
 //! configured with a [`BftConfig`]. Malachite provides the state machine, the WAL and value sync.
-//! This crate adds the encoding, signatures, network and block transfer, and exports no Malachite
-//! type.
+//! This crate adds the encoding, signatures, network and block transfer, and exports Malachite's types
+//! only in [`platform`].
 //!
 //! # Heights and rounds
 //!
@@ -69,6 +69,7 @@ mod height_sets;
 mod log_file;
 mod metrics;
 mod network;
+pub mod platform;
 mod scheme;
 mod service;
 mod shares;

@@ -57,10 +57,8 @@ pub fn recover_log(
 }
 
 /// Returns the height of a WAL and the end of its complete entries, or `None` if it is unusable.
-pub(crate) fn usable(
-    log: &[u8],
-    last_vote: Option<(Height, Signature)>,
-) -> Option<(Height, usize)> {
+#[must_use]
+pub fn usable(log: &[u8], last_vote: Option<(Height, Signature)>) -> Option<(Height, usize)> {
     let height = Height(u64::from_be_bytes(*log.get(4..HEADER)?.first_chunk()?));
     let of_height = last_vote.filter(|(voted, _)| *voted == height);
     let mut lacking = of_height.map(|(_, signature)| EngineSignature::of_vote(signature));

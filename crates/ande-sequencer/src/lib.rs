@@ -52,7 +52,7 @@ mod pool;
 
 pub use chain::{
     Chain, ChainParts, ClockTolerance, Membership, NextReports, Ordering, Replay, StoreIndex,
-    recover,
+    check_candidate, check_time, recover,
 };
 pub use config::SequencerConfig;
 pub use error::SequencerError;

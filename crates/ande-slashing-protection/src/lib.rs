@@ -18,9 +18,13 @@ pub mod fuzzing;
 mod key;
 mod rules;
 mod signer;
+mod storage;
+mod wal_state;
 
 pub use error::GuardError;
 pub use file::check_guard;
 pub use key::DigestSigner;
 pub use rules::GUARDED_BATCHES;
 pub use signer::GuardedSigner;
+pub use storage::{RecordStorage, StoredRecord};
+pub use wal_state::WalState;

@@ -10,7 +10,7 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 
 use crate::{
-    DigestSigner, GuardError,
+    DigestSigner, GuardError, RecordStorage, StoredRecord,
     file::{GuardFile, Owner},
     rules::{CheckpointRecord, Decision, Record, Rules, Signed, VoteContent, VoteRecord},
 };
@@ -24,6 +24,7 @@ pub struct GuardedSigner {
     key: Arc<dyn DigestSigner>,
     domain: Domain,
     guard: Arc<Mutex<Guard>>,
+    is_blocking: bool,
     is_new: bool,
     records_whole_votes: bool,
 }
@@ -31,7 +32,7 @@ pub struct GuardedSigner {
 #[derive(Debug)]
 struct Guard {
     rules: Rules,
-    file: GuardFile,
+    storage: Box<dyn RecordStorage>,
 }
 
 impl GuardedSigner {
@@ -69,9 +70,27 @@ impl GuardedSigner {
             l2_chain_id: domain.l2_chain_id(),
         };
         let (file, records, is_new) = GuardFile::open(guard_path, owner, first)?;
-        let rules = Rules::replay(&records);
-        let guard = Arc::new(Mutex::new(Guard { rules, file }));
-        Ok(Self { key: Arc::new(key), domain, guard, is_new, records_whole_votes: false })
+        let records = records.into_iter().map(StoredRecord);
+        Ok(Self { is_new, ..Self::with_storage(key, domain, file, records) })
+    }
+
+    /// Creates a signer on other storage than a file. `records` must be all that `storage` holds, in
+    /// the order in which they were written.
+    pub fn with_storage(
+        key: impl DigestSigner,
+        domain: Domain,
+        storage: impl RecordStorage,
+        records: impl IntoIterator<Item = StoredRecord>,
+    ) -> Self {
+        let rules = Rules::replay(&Vec::from_iter(records.into_iter().map(|stored| stored.0)));
+        Self {
+            key: Arc::new(key),
+            domain,
+            is_blocking: storage.is_blocking(),
+            guard: Arc::new(Mutex::new(Guard { rules, storage: Box::new(storage) })),
+            is_new: false,
+            records_whole_votes: false,
+        }
     }
 
     /// Records the block of each vote too, for [`ConsensusSigner::earlier_votes`]. v0.2.0 cannot
@@ -127,6 +146,9 @@ impl GuardedSigner {
         &self,
         work: impl FnOnce(&mut Guard) -> Result<T, SignError> + Send + 'static,
     ) -> Result<T, SignError> {
+        if !self.is_blocking {
+            return work(&mut self.guard.lock());
+        }
         let guard = Arc::clone(&self.guard);
         // The task completes even if the caller is cancelled, so a record is never half written.
         tokio::task::spawn_blocking(move || work(&mut guard.lock()))
@@ -162,18 +184,19 @@ impl Guard {
     /// Makes a record durable, then applies it to the rules.
     fn record(&mut self, record: Record) -> Result<(), SignError> {
         self.prepare()?;
-        self.file.append(&record).map_err(SignError::Guard)?;
+        self.storage.append(StoredRecord(record)).map_err(SignError::Guard)?;
         self.rules.apply(&record);
         Ok(())
     }
 
     /// A rewrite is safe after a failed write: the rules hold every released signature.
     fn prepare(&mut self) -> Result<(), SignError> {
-        if self.file.needs_rewrite() { self.rewrite() } else { Ok(()) }
+        if self.storage.needs_rewrite() { self.rewrite() } else { Ok(()) }
     }
 
     fn rewrite(&mut self) -> Result<(), SignError> {
-        self.file.rewrite(&self.rules.snapshot()).map_err(SignError::Guard)
+        let records = self.rules.snapshot().into_iter().map(StoredRecord);
+        self.storage.rewrite(records.collect()).map_err(SignError::Guard)
     }
 }
 

@@ -31,7 +31,7 @@ const MIN_BLOCK_DATA: usize = 4 << 10;
 
 /// How far consensus is on this node.
 #[derive(Clone, Debug)]
-pub(crate) struct Progress {
+pub struct Progress {
     /// The highest height whose validator set is known.
     pub start: StartHeight,
     /// The current round of that height; none until Malachite has started the height.
@@ -40,25 +40,36 @@ pub(crate) struct Progress {
 
 /// A gossip message whose envelope is signed by `author`, and which `from` has sent to this node.
 #[derive(Clone, Debug)]
-pub(super) struct Envelope {
+pub struct Envelope {
+    /// The gossip topic.
     pub channel: Channel,
+    /// The peer that published the message.
     pub author: PeerId,
+    /// The peer that delivered the message.
     pub from: PeerId,
+    /// The encoded message.
     pub data: Bytes,
 }
 
+/// The result of admission control for one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Decision {
+pub enum Decision {
+    /// Deliver the message to Malachite and relay it.
     Accept,
     /// Ask again when this height is the current one.
     Hold(Height),
+    /// Drop the message.
     Reject(Rejection),
 }
 
+/// Why admission control drops a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Rejection {
+pub enum Rejection {
+    /// The message cannot be decoded.
     Malformed,
+    /// No member of the validator set has published or relayed the message.
     NotMember,
+    /// A signature is invalid.
     Signature,
     /// The sender has exceeded its rate limit.
     Rate,
@@ -73,12 +84,14 @@ pub(super) enum Rejection {
 impl Rejection {
     /// Whether an honest author in the same era never publishes such a message, whatever the state
     /// of this node is.
-    pub(super) const fn is_fault(self) -> bool {
+    #[must_use]
+    pub const fn is_fault(self) -> bool {
         matches!(self, Self::Malformed | Self::NotMember | Self::Signature | Self::Rate)
     }
 
     /// The label in metrics and logs.
-    pub(super) const fn label(self) -> &'static str {
+    #[must_use]
+    pub const fn label(self) -> &'static str {
         match self {
             Self::Malformed => "malformed",
             Self::NotMember => "not_member",

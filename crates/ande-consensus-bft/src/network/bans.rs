@@ -17,29 +17,31 @@ const TOLERATED_PER_SECOND: u32 = 16;
 
 /// Each peer's remaining tolerance for invalid messages, and the expiry of its ban.
 #[derive(Debug, Default)]
-pub(super) struct Bans {
+pub struct Bans {
     tolerance: HashMap<PeerId, TokenBucket>,
     until: HashMap<PeerId, Instant>,
 }
 
 impl Bans {
     /// Counts an invalid message. Returns whether the peer has used up its tolerance.
-    pub(super) fn strike(&mut self, peer: PeerId, now: Instant) -> bool {
+    pub fn strike(&mut self, peer: PeerId, now: Instant) -> bool {
         let fresh = TokenBucket::new(TOLERATED_PER_SECOND, TOLERATED_BURST, now);
         !self.tolerance.entry(peer).or_insert(fresh).take(now)
     }
 
     /// Returns false if the peer is banned already.
-    pub(super) fn ban(&mut self, peer: PeerId, now: Instant) -> bool {
+    pub fn ban(&mut self, peer: PeerId, now: Instant) -> bool {
         self.until.insert(peer, now + BAN).is_none()
     }
 
-    pub(super) fn is_banned(&self, peer: &PeerId) -> bool {
+    /// Whether the peer's ban has not been lifted yet.
+    #[must_use]
+    pub fn is_banned(&self, peer: &PeerId) -> bool {
         self.until.contains_key(peer)
     }
 
     /// Lifts the bans that have expired, and returns their peers.
-    pub(super) fn expire(&mut self, now: Instant) -> Vec<PeerId> {
+    pub fn expire(&mut self, now: Instant) -> Vec<PeerId> {
         self.tolerance.retain(|_, tolerance| !tolerance.is_full(now));
         self.until.extract_if(|_, until| *until <= now).map(|(peer, _)| peer).collect()
     }

@@ -15,18 +15,33 @@ use super::{
     bans::BAN,
     forwarding::{LARGE, Received},
     rates::Rates,
+    roster::Roster,
     swarm::Behaviour,
     traffic::{Traffic, engine_id},
 };
 use crate::{backlog::Backlog, signing::LegacySigners};
 
 /// The inputs with which the network decides on the messages of peers.
-pub(super) struct Policy {
-    pub admission: Box<dyn Admit>,
+pub struct Policy {
+    pub(super) admission: Box<dyn Admit>,
+    /// How far consensus is on this node. A new height releases the messages held for it.
     pub progress: watch::Receiver<Option<Progress>>,
-    pub legacy: LegacySigners,
-    pub rates: Rates,
-    pub metrics: Metrics,
+    pub(super) legacy: LegacySigners,
+    pub(super) rates: Rates,
+    pub(super) metrics: Metrics,
+}
+
+impl Policy {
+    /// Applies admission control to a gossip message.
+    pub fn admit(&mut self, envelope: &Envelope, roster: &Roster, now: Instant) -> Decision {
+        self.admission.admit(envelope, roster, self.progress.borrow().as_ref(), now)
+    }
+}
+
+impl core::fmt::Debug for Policy {
+    fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
+        f.debug_struct("Policy").field("rates", &self.rates).finish_non_exhaustive()
+    }
 }
 
 /// The limits of one peer outside gossip.
@@ -108,8 +123,7 @@ impl Traffic {
     ) -> Result<Option<Event>, Rejection> {
         let (now, roster) = (Instant::now(), &self.peers.roster);
         let Inbound { policy, backlog, relay, .. } = &mut self.inbound;
-        let decision =
-            policy.admission.admit(&envelope, roster, policy.progress.borrow().as_ref(), now);
+        let decision = policy.admit(&envelope, roster, now);
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         match decision {
             Decision::Accept => {

@@ -35,29 +35,45 @@ use malachitebft_engine::{
     util::output_port::OutputPort,
 };
 use malachitebft_metrics::SharedRegistry;
-use malachitebft_network::handle::Handle;
+use malachitebft_network::{BoxError, handle::Handle};
 use ractor::{Actor, ActorProcessingErr, SpawnErr};
 use tokio::sync::watch;
 
 #[cfg(feature = "test-support")]
 pub use self::flooder::Flooder;
-use self::{admission::Admission, inbound::Policy, rates::Rates};
-pub(crate) use self::{
-    admission::{Progress, QUEUED_PER_HEIGHT},
-    roster::advertised_name,
+use self::{admission::Admission, rates::Rates};
+pub(crate) use self::{admission::QUEUED_PER_HEIGHT, roster::advertised_name};
+pub use self::{
+    admission::{Decision, Envelope, Progress, Rejection},
+    bans::Bans,
+    inbound::Policy,
+    roster::Roster,
 };
-use crate::{BftConfig, codec::Codec, context::Ctx, signing::EngineVerifier};
+use crate::{BftConfig, codec::Codec, context::Ctx, platform::Platform, signing::EngineVerifier};
 
 /// Number of events that an actor may lag behind before it loses some. One round of a large
 /// validator set could exceed Malachite's default of 128.
 const EVENTS: usize = 16 * ande_primitives::MAX_COMMITTEE;
 
-/// Malachite's network actor, which encodes and decodes, on top of ANDE's [`traffic`] task.
+/// Starts the [`traffic`] task, the transport of a real node.
+pub(crate) fn start_libp2p(
+    engine: &BftConfig,
+    identity: &NetworkIdentity,
+    peers: watch::Receiver<Vec<PeerAddress>>,
+    policy: Policy,
+    registry: &SharedRegistry,
+) -> Result<Handle, BoxError> {
+    let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
+    traffic::start(config, delay, identity, peers, engine.endpoints.clone(), policy, registry)
+}
+
+/// Malachite's network actor, which encodes and decodes, on top of the platform's transport.
 pub(crate) struct Network(library::Network<Ctx, Codec>);
 
 impl Network {
     /// Starts listening, and keeps connections with `peers` only.
     pub(crate) async fn start(
+        platform: &dyn Platform,
         engine: &BftConfig,
         identity: &NetworkIdentity,
         peers: watch::Receiver<Vec<PeerAddress>>,
@@ -68,17 +84,8 @@ impl Network {
         let (rates, legacy) = (Rates { block_time: engine.block_time }, verifier.legacy.clone());
         let admission = Box::new(Admission::new(verifier, rates));
         let policy = Policy { admission, progress, legacy, rates, metrics: engine.metrics.clone() };
-        let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
-        let handle = traffic::start(
-            config,
-            delay,
-            identity,
-            peers,
-            engine.endpoints.clone(),
-            policy,
-            registry,
-        )
-        .map_err(SpawnErr::StartupFailed)?;
+        let handle = platform.start_transport(engine, identity, peers, policy, registry);
+        let handle = handle.map_err(SpawnErr::StartupFailed)?;
         let network = Self(library::Network::new(Codec, tracing::Span::current()));
         Ok(Actor::spawn(None, network, handle).await?.0)
     }

@@ -23,7 +23,7 @@ pub(super) fn parse_agent(agent: &str) -> (&str, bool) {
 
 /// The validator key and the message format of each peer.
 #[derive(Debug, Default)]
-pub(super) struct Roster {
+pub struct Roster {
     /// The key of each listed peer, according to its registration or the configuration.
     pub listed: HashMap<PeerId, Address>,
     /// The key that a connected peer has proved to hold. It differs from the listed key during a

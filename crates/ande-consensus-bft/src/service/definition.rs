@@ -20,6 +20,7 @@ use crate::{
     actors::{Inboxes, Mailboxes},
     height_sets::HeightSets,
     network::Progress,
+    platform::Platform,
     shares::ShareLinks,
     signing::{EngineSigner, EngineVerifier},
 };
@@ -27,6 +28,7 @@ use crate::{
 /// Arguments of [`Service::new`].
 pub(crate) struct Setup {
     pub app: Arc<dyn Application>,
+    pub platform: Arc<dyn Platform>,
     pub config: BftConfig,
     pub domain: Domain,
     pub address: Address,
@@ -47,6 +49,7 @@ pub(crate) struct Setup {
 pub(crate) struct Service {
     pub(super) shared: Arc<Shared>,
     pub(super) state: State,
+    platform: Arc<dyn Platform>,
     /// Shares that proposers sent directly to this node, for it to publish.
     pub(super) handed: mpsc::Receiver<(NodeId, Bytes)>,
     pub(super) inboxes: Inboxes,
@@ -88,6 +91,7 @@ impl Service {
         Self {
             shared,
             state: State::default(),
+            platform: setup.platform,
             handed: setup.handed,
             inboxes: setup.inboxes,
             faults: setup.faults,
@@ -105,5 +109,10 @@ impl Service {
     /// Spawns a task that may be aborted at any time.
     pub(super) fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         self.tasks.spawn(task);
+    }
+
+    /// Spawns CPU-bound work.
+    pub(super) fn spawn_blocking(&mut self, work: impl FnOnce() + Send + 'static) {
+        self.platform.spawn_blocking(&mut self.tasks, Box::new(work));
     }
 }

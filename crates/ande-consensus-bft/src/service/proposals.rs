@@ -59,7 +59,7 @@ impl Service {
         match self.state.streams.accept(publisher, owner, lowest, part) {
             Ok(Some(assembled)) => {
                 let (shared, report) = (self.shared.clone(), self.report.clone());
-                self.tasks.spawn_blocking(move || match open(&shared, assembled) {
+                self.spawn_blocking(move || match open(&shared, assembled) {
                     Ok(opened) => {
                         let _ = report.send(Report::Streamed(Box::new(opened)));
                     }

@@ -87,7 +87,7 @@ impl Service {
         }
         if let Some(enough) = taken.enough {
             let report = self.report.clone();
-            self.tasks.spawn_blocking(move || match join(&enough, proposer, era) {
+            self.spawn_blocking(move || match join(&enough, proposer, era) {
                 Ok(streamed) => _ = report.send(streamed),
                 Err(error) => {
                     warn!(%proposer, error, "a block reassembled from shares was dropped")

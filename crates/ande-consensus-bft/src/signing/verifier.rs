@@ -19,6 +19,7 @@ use super::{
 use crate::{
     context::{Address, Ctx, Proposal, Vote},
     height_sets::HeightSets,
+    platform::{Platform, System},
     scheme::{EngineSignature, Secp256k1},
 };
 
@@ -33,6 +34,7 @@ pub(crate) struct EngineVerifier {
     height_sets: HeightSets,
     pub legacy: LegacySigners,
     earlier: EarlierVotes,
+    platform: Arc<dyn Platform>,
     /// The network verifies a vote before relaying it. Malachite then asks again, and once more for each certificate.
     recovered: Arc<Mutex<HashMap<(B256, Signature), ChainAddress>>>,
     /// The last vote with its digest. In a step of a round nearly all sign the same.
@@ -46,6 +48,7 @@ impl EngineVerifier {
             height_sets,
             legacy: LegacySigners::default(),
             earlier: EarlierVotes::default(),
+            platform: Arc::new(System),
             recovered: Arc::default(),
             last: Arc::default(),
         }
@@ -54,6 +57,11 @@ impl EngineVerifier {
     /// Reports each valid vote to `earlier`, before Malachite can act on that vote.
     pub(crate) fn informing(self, earlier: EarlierVotes) -> Self {
         Self { earlier, ..self }
+    }
+
+    /// Recovers signers with `platform`.
+    pub(crate) fn on(self, platform: Arc<dyn Platform>) -> Self {
+        Self { platform, ..self }
     }
 
     pub(crate) const fn height_sets(&self) -> &HeightSets {
@@ -101,7 +109,7 @@ impl EngineVerifier {
         if let Some(signer) = self.recovered.lock().get(&(digest, *signature)) {
             return Some(*signer);
         }
-        let signer = signature.recover(digest).ok()?;
+        let signer = self.platform.recover(digest, signature)?;
         let mut recovered = self.recovered.lock();
         if recovered.len() >= CACHED_SIGNERS {
             recovered.clear();

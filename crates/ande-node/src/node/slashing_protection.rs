@@ -10,7 +10,7 @@ use ande_consensus_api::{HighWater, SlashingProtection};
 use ande_consensus_bft::recover_log;
 use ande_l1::L1View;
 use ande_primitives::{Domain, EpochSet, Height, ValidatorKey};
-use ande_slashing_protection::GuardedSigner;
+use ande_slashing_protection::{GuardedSigner, WalState};
 use ande_store::Store;
 use ande_sync::data_dir::remove_dir;
 use tokio::sync::watch;
@@ -31,19 +31,15 @@ pub(super) async fn reconcile_wal(
 ) -> Result<bool, NodeError> {
     let history = signer.history().await.map_err(NodeError::Sign)?;
     let logged = recover_log(dir, history.last_vote).map_err(NodeError::Wal)?;
-    let (Some(high), next) = (history.high_water, store.latest().next()) else { return Ok(false) };
-    // The engine would replay the signatures of the ended era from the WAL instead of signing anew.
-    let is_ended = high.height == next && high.era < store.era_of(next);
-    if is_ended {
+    let next = store.latest().next();
+    let state = WalState::of(history.high_water, logged, next, |height| store.era_of(height));
+    if state == WalState::OfEndedEra {
         store.drop_candidates(next).await?;
     }
-    // The WAL is lost, or the WAL or the chain comes from a backup.
-    let is_beyond = high.height > next || high.height == next && logged != Some(next);
-    let is_old = is_beyond && high.era >= store.era_of(high.height);
-    if is_ended || is_old {
+    if state != WalState::Usable {
         remove_dir(dir).map_err(NodeError::Wal)?;
     }
-    Ok(is_old)
+    Ok(state == WalState::LacksVotes)
 }
 
 /// Closes the highest height that the validator voted for, after the loss of the WAL and with it of

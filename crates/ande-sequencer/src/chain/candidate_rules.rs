@@ -7,7 +7,7 @@ use ande_primitives::{EARLIEST_AHEAD_FACTOR, ForcedPosition, MAX_FORCED_PER_BATC
 
 /// Checks what a candidate's header and parts say on `start`, except which forced transactions it
 /// consumes; `Err` is the verdict to give.
-pub(crate) fn check_candidate(
+pub fn check_candidate(
     l2_chain_id: u64,
     start: &StartHeight,
     forced: ForcedPosition,
@@ -48,7 +48,7 @@ pub struct ClockTolerance {
 
 /// Compares a candidate's timestamp with the local clock; `Err` is the verdict to give. The `earliest` time that its
 /// parent leaves may be [further](EARLIEST_AHEAD_FACTOR) ahead.
-pub(crate) fn check_time(
+pub fn check_time(
     candidate: &Candidate,
     now_ms: u64,
     earliest: u64,

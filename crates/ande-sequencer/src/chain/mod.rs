@@ -39,7 +39,7 @@ use parking_lot::Mutex;
 use tokio::sync::watch;
 use tracing::info;
 
-pub use candidate_rules::ClockTolerance;
+pub use candidate_rules::{ClockTolerance, check_candidate, check_time};
 pub use fee_reports::NextReports;
 pub use ordering::Ordering;
 pub use replay::Replay;
