@@ -1,0 +1,238 @@
+//! The safety invariants, checked at each signature, commit and final batch.
+//!
+//! The checks see every signature when a key releases it, whether or not a node sends it. They add
+//! up stakes themselves, so that a wrong quorum rule in the product cannot hide.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
+
+use alloy_primitives::{B256, Bytes};
+use ande_primitives::{Block, Checkpoint, EpochSet, Era, Height, Round, Vote, VoteKind};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    fault::Group,
+    world::{World, now},
+};
+
+/// A property that every run must have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Invariant {
+    /// At most one block has a quorum of precommits at one height in one era.
+    Agreement,
+    /// A node commits only a block that has such a quorum.
+    Certified,
+    /// Final batches hold each height once and in order, and no node replaces their blocks.
+    Finality,
+    /// No honest key signs two votes or checkpoints for one slot, or is accused of doing so.
+    NoEquivocation,
+    /// Honest keys follow Tendermint's rules for locks, also across crashes and failovers.
+    Locking,
+    /// Slashing protection and the WAL still have every released vote after a crash.
+    Durability,
+    /// No honest node exits unless its disk fails, and no code panics or spins.
+    NoFailure,
+    /// After the faults the chain resumes, all nodes catch up, and each acknowledged transaction
+    /// becomes final exactly once.
+    Liveness,
+}
+
+/// The first broken invariant of a run.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Violation {
+    /// The invariant.
+    pub invariant: Invariant,
+    /// Milliseconds of virtual time.
+    pub at: u64,
+    /// The nodes, heights and blocks involved.
+    pub detail: String,
+}
+
+impl fmt::Display for Violation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:>6} ms  {:?} is violated: {}", self.at, self.invariant, self.detail)
+    }
+}
+
+/// The keys that signed each vote of one height.
+type Tally = BTreeMap<(Round, VoteKind, B256), Group>;
+
+/// Everything that has been signed and finalized.
+#[derive(Default)]
+pub(crate) struct History {
+    votes: BTreeMap<(Era, Height), Tally>,
+    /// The blocks with a quorum of precommits, and when they got it.
+    certified: BTreeMap<(Era, Height), (B256, u64)>,
+    checkpoints: BTreeMap<(usize, Era, u64, B256), Vec<Checkpoint>>,
+    /// The blocks in final batches, from height 1.
+    pub(crate) finalized: Vec<(Era, B256)>,
+    /// When the last of those blocks was certified.
+    pub(crate) last_finalized_at: u64,
+    pub(crate) final_transactions: BTreeSet<Bytes>,
+}
+
+impl History {
+    fn finalized_at(&self, height: Height) -> Option<(Era, B256)> {
+        self.finalized.get(height.0 as usize - 1).copied()
+    }
+}
+
+/// The invariant that a check found broken, with the details.
+type Checked = Result<(), (Invariant, String)>;
+
+impl World {
+    fn check(&self, check: impl FnOnce(&mut History) -> Checked) {
+        if let Err((invariant, detail)) = check(&mut self.history.lock()) {
+            self.fail(invariant, detail);
+        }
+    }
+
+    /// Whether the keys are a quorum of the validator set.
+    pub(crate) fn is_quorum(&self, set: &EpochSet, keys: Group) -> bool {
+        let members = keys.iter().filter_map(|key| set.committee.get(self.keys[key].address));
+        let stake: u64 = members.map(|member| member.weight).sum();
+        stake * u64::from(set.quorum.den) > set.committee.total_weight() * u64::from(set.quorum.num)
+    }
+
+    /// Checks a vote that a key has released.
+    pub(crate) fn on_vote(&self, key: usize, vote: &Vote) {
+        let Vote { era, epoch, height, round, kind, block_hash } = *vote;
+        let set = self.l1.lock().finalized.sets.get(&(era, epoch)).cloned();
+        self.check(|history| {
+            let place = || format!("era {era} height {height}");
+            let Some(set) = set.filter(|set| set.contains(height)) else {
+                return Err((Invariant::Certified, format!("no validator set has {}", place())));
+            };
+            let tally = history.votes.entry((era, height)).or_default();
+            if tally.get(&(round, kind, block_hash)).is_some_and(|keys| keys.has(key)) {
+                return Ok(());
+            }
+            self.check_vote(key, vote, tally, &set).map_err(|(invariant, detail)| {
+                (invariant, format!("key {key} {detail} in round {round} of {}", place()))
+            })?;
+            let keys = tally.entry((round, kind, block_hash)).or_default();
+            keys.add(key);
+            if kind != VoteKind::Precommit || block_hash.is_zero() || !self.is_quorum(&set, *keys) {
+                return Ok(());
+            }
+            let (first, _) = *history.certified.entry((era, height)).or_insert((block_hash, now()));
+            if first != block_hash {
+                let detail = format!("{first:#} and {block_hash:#} are certified at {}", place());
+                return Err((Invariant::Agreement, detail));
+            }
+            Ok(())
+        });
+    }
+
+    /// Compares a new vote with the other votes of its height.
+    fn check_vote(&self, key: usize, vote: &Vote, tally: &Tally, set: &EpochSet) -> Checked {
+        let Vote { round, kind, block_hash, .. } = *vote;
+        let own = || tally.iter().filter(|(_, keys)| keys.has(key)).map(|(vote, _)| *vote);
+        let other = own().find(|(of, step, _)| (*of, *step) == (round, kind));
+        if !self.is_honest(key) {
+            other.inspect(|_| self.count("twins equivocate"));
+            return Ok(());
+        }
+        if let Some((.., other)) = other {
+            let detail = format!("signed a {kind:?} for {other:#} and for {block_hash:#}");
+            return Err((Invariant::NoEquivocation, detail));
+        }
+        if round > Round(0) && own().all(|(of, ..)| of < round) {
+            self.count("round change");
+        }
+        let has_polka = |round| {
+            let keys = tally.get(&(Round(round), VoteKind::Prevote, block_hash));
+            keys.is_some_and(|keys| self.is_quorum(set, *keys))
+        };
+        let lock = own().rfind(|(_, step, hash)| *step == VoteKind::Precommit && !hash.is_zero());
+        match (kind, lock) {
+            (VoteKind::Precommit, _) if !block_hash.is_zero() && !has_polka(round.0) => {
+                let detail = format!("precommitted {block_hash:#} without a quorum of prevotes");
+                return Err((Invariant::Locking, detail));
+            }
+            (VoteKind::Prevote, Some((since, _, locked))) => {
+                self.count("lock carried into a later round");
+                if block_hash != locked && !block_hash.is_zero() {
+                    if !(since.0..round.0).any(has_polka) {
+                        let detail = format!(
+                            "locked on {locked:#} in round {since}, and prevoted {block_hash:#}"
+                        );
+                        return Err((Invariant::Locking, detail));
+                    }
+                    self.count("lock released by a later polka");
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    /// Checks a checkpoint that a key has released.
+    pub(crate) fn on_checkpoint(&self, key: usize, new: &Checkpoint) {
+        self.check(|history| {
+            let slot = (key, new.era, new.batch_index, new.parent_batch_hash);
+            let signed = history.checkpoints.entry(slot).or_default();
+            let conflicts = |old: &Checkpoint| {
+                old.content_hash != new.content_hash || old.attempt == new.attempt && old != new
+            };
+            if self.is_honest(key) && signed.iter().any(conflicts) {
+                let detail = format!("key {key} signed two checkpoints of batch {}", slot.2);
+                return Err((Invariant::NoEquivocation, detail));
+            }
+            signed.push(*new);
+            Ok(())
+        });
+    }
+
+    /// Checks a block that a node has committed.
+    pub(crate) fn on_commit(&self, node: usize, block: &Block) {
+        let (era, height, hash) = (block.header.era, block.height(), block.hash());
+        self.check(|history| {
+            let what = || format!("n{node} committed {hash:#} at era {era} height {height}");
+            if history.certified.get(&(era, height)).is_none_or(|(known, _)| *known != hash) {
+                return Err((Invariant::Certified, format!("{} without a quorum", what())));
+            }
+            // A node that has not heard of a new era may still commit blocks of the ended one.
+            match history.finalized_at(height) {
+                Some((of, other)) if other != hash && of <= era => {
+                    Err((Invariant::Finality, format!("{}, but {other:#} is final", what())))
+                }
+                _ => Ok(()),
+            }
+        });
+    }
+
+    /// Checks a block that a node drops because of a new era.
+    pub(crate) fn on_drop(&self, node: usize, block: &Block) {
+        self.check(|history| match history.finalized_at(block.height()) {
+            Some((_, hash)) if hash == block.hash() => Err((
+                Invariant::Finality,
+                format!("n{node} dropped final block {}", block.height()),
+            )),
+            _ => Ok(()),
+        });
+    }
+
+    /// Checks a block of a batch that has become final on L1.
+    pub(crate) fn on_final(&self, block: &Block) {
+        let (era, height, hash) = (block.header.era, block.height(), block.hash());
+        self.check(|history| {
+            let is_next = height.0 == history.finalized.len() as u64 + 1
+                && history.finalized.last().is_none_or(|last| last.1 == block.header.parent_hash);
+            let certified = history.certified.get(&(era, height));
+            let Some((_, at)) = certified.filter(|(known, _)| is_next && *known == hash) else {
+                let detail =
+                    format!("block {height} in a final batch is not the next certified one");
+                return Err((Invariant::Finality, detail));
+            };
+            history.last_finalized_at = *at;
+            history.finalized.push((era, hash));
+            if !block.transactions.iter().all(|tx| history.final_transactions.insert(tx.clone())) {
+                return Err((Invariant::Liveness, format!("block {height} repeats a transaction")));
+            }
+            Ok(())
+        });
+    }
+}

@@ -1,0 +1,171 @@
+//! Draws a cluster and its schedule of faults from a seed.
+
+use std::{fmt, ops::Range};
+
+use ande_primitives::{QuorumFraction, ScheduleMode, ScheduleRules};
+
+use crate::{
+    Random,
+    fault::{Fault, Group, Kind, Moment},
+    l1::FINALITY_DEPTH,
+};
+
+/// Numbers of validator keys. Small sets are more frequent: they are cheaper, and fewer faults
+/// bring them to the edge of their quorum.
+const SIZES: [usize; 16] = [4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 7, 8, 9, 10];
+const MIN_MEMBERS: usize = 4;
+/// When faults start, in milliseconds.
+const STARTS: Range<u64> = 500..11_000;
+const DURATIONS: Range<u64> = 200..7_000;
+
+/// Everything that distinguishes one run from another.
+#[derive(Clone, Debug)]
+pub struct Scenario {
+    /// The seed, which also drives the choices during the run.
+    pub seed: u64,
+    /// The schedule, in order of time.
+    pub faults: Vec<Fault>,
+    /// The stake of each key in the first validator set; 0 for a key outside it.
+    pub(crate) stakes: Vec<u64>,
+    /// The key of each node. The node with a key's index comes first; a further node is a twin or
+    /// a standby.
+    pub(crate) keys: Vec<usize>,
+    /// The Byzantine key: two nodes use it, each with its own slashing protection.
+    pub(crate) twin: Option<usize>,
+    /// The key that two nodes use through one remote signer.
+    pub(crate) remote: Option<usize>,
+    pub(crate) quorum: QuorumFraction,
+    pub(crate) rules: ScheduleRules,
+    /// The maximum latency of a healthy link, in milliseconds.
+    pub(crate) latency: u64,
+    /// Whether nodes relay gossip to peers that the publisher did not reach.
+    pub(crate) relays: bool,
+}
+
+impl Scenario {
+    /// Draws the scenario of a seed.
+    pub fn of(seed: u64) -> Self {
+        let random = &mut Random(seed);
+        let size = random.pick(&SIZES);
+        // A majority quorum tolerates neither a Byzantine key nor a forgotten lock.
+        let is_majority = random.percent(15);
+        let twin = (!is_majority && random.percent(40)).then(|| random.index(size));
+        let remote = (!is_majority && random.percent(35)).then(|| random.index(size));
+        let remote = remote.filter(|key| Some(*key) != twin);
+        let mode =
+            random.pick(&[ScheduleMode::RoundRobin, ScheduleMode::Weighted, ScheduleMode::Ranked]);
+        let (interval, windows) = random.pick(&[(1, 6), (1, 12), (2, 3), (3, 3)]);
+        let mut scenario = Self {
+            seed,
+            faults: Vec::new(),
+            stakes: draw_stakes(random, size, twin),
+            keys: (0..size).chain(twin).chain(remote).collect(),
+            twin,
+            remote,
+            quorum: if is_majority { QuorumFraction::MAJORITY } else { QuorumFraction::TWO_THIRDS },
+            rules: ScheduleRules::new(mode, interval, windows, 0).expect("no count is zero"),
+            latency: random.pick(&[5, 40, 150]),
+            relays: random.percent(50),
+        };
+        let count = random.within(3..13);
+        let mut faults = Vec::from_iter((0..count).map(|_| scenario.draw_fault(random)));
+        faults.sort_by_key(|fault| fault.at);
+        scenario.faults = (0..).zip(faults).map(|(id, fault)| Fault { id, ..fault }).collect();
+        scenario
+    }
+
+    /// Keeps only the faults with these ids.
+    #[must_use]
+    pub fn only(mut self, ids: &[usize]) -> Self {
+        self.faults.retain(|fault| ids.contains(&fault.id));
+        self
+    }
+
+    /// The number of validator keys.
+    pub fn validators(&self) -> usize {
+        self.stakes.len()
+    }
+
+    /// The time after which no fault is active.
+    pub(crate) fn calm(&self) -> u64 {
+        self.faults.iter().map(Fault::end).max().unwrap_or(STARTS.start)
+    }
+
+    /// The nodes that use a key.
+    pub(crate) fn nodes_of(&self, key: usize) -> impl Iterator<Item = usize> {
+        (0..self.keys.len()).filter(move |node| self.keys[*node] == key)
+    }
+
+    fn draw_fault(&self, random: &mut Random) -> Fault {
+        let count = self.keys.len();
+        let all = Group((1 << count) - 1);
+        let one = Group::of(random.index(count));
+        let some = Group(random.within(1..all.0.into()) as u16);
+        let any = random.pick(&[one, one, some, some, all]);
+        // The nodes of the remote signer, or else any node.
+        let holder = self
+            .remote
+            .map_or(one, |key| Group::of(random.pick(&Vec::from_iter(self.nodes_of(key)))));
+        let (nodes, kind) = match random.within(0..27) {
+            0..2 => (any, Kind::Delay(random.within(200..3_000))),
+            2..6 => (any, Kind::Reorder(random.within(200..3_000))),
+            6..9 => (any, Kind::Loss(random.within(10..70))),
+            9..12 => (some, Kind::Partition { is_silent: random.percent(50) }),
+            12 => (any, Kind::Skew(random.pick(&[-20_000, -3_000, -500, 500, 3_000, 20_000]))),
+            13..18 => {
+                let step = Moment::DiskStep(random.within(0..24));
+                let moment = random.pick(&[Moment::Now, step, step, Moment::AfterLock]);
+                let kind = Kind::Crash { moment, is_power_loss: random.percent(70) };
+                (random.pick(&[any, any, holder]), kind)
+            }
+            18 => (any, Kind::Restart),
+            19 => (any, Kind::FullDisk),
+            20 => (any, Kind::SlowDisk(random.within(50..800))),
+            21 if self.remote.is_some() => (holder, Kind::SignerOutage),
+            21 => (one, Kind::Flood),
+            22 => (any, Kind::L1Outage),
+            23 => (Group::default(), Kind::L1Reorg(1 + random.index(FINALITY_DEPTH))),
+            24 => {
+                let stakes = draw_stakes(random, self.stakes.len(), self.twin);
+                (Group::default(), Kind::SetChange(stakes))
+            }
+            _ => (Group::default(), Kind::NewEra),
+        };
+        Fault { id: 0, at: random.within(STARTS), duration: random.within(DURATIONS), nodes, kind }
+    }
+}
+
+/// Draws stakes with which the twins' key has less than a third.
+fn draw_stakes(random: &mut Random, size: usize, twin: Option<usize>) -> Vec<u64> {
+    loop {
+        let choices = random.pick(&[&[1][..], &[0, 1, 1, 1], &[0, 1, 2, 3, 5]]);
+        let stakes = Vec::from_iter((0..size).map(|_| random.pick(choices)));
+        let members = stakes.iter().filter(|stake| **stake > 0).count();
+        if members >= MIN_MEMBERS && twin.is_none_or(|key| 3 * stakes[key] < stakes.iter().sum()) {
+            return stakes;
+        }
+    }
+}
+
+impl fmt::Display for Scenario {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { stakes, quorum, rules, latency, .. } = self;
+        writeln!(
+            f,
+            "stakes {stakes:?}, quorum above {}/{}, {:?} schedule, epochs of {} blocks, latency up \
+             to {latency} ms",
+            quorum.num,
+            quorum.den,
+            rules.mode(),
+            rules.epoch_length(),
+        )?;
+        for (node, key) in self.keys.iter().enumerate().skip(stakes.len()) {
+            let role = if Some(*key) == self.twin { "twin" } else { "standby" };
+            writeln!(f, "n{node} is the {role} of n{key}")?;
+        }
+        for fault in &self.faults {
+            writeln!(f, "{:>6} ms  #{:<2} {fault}", fault.at, fault.id)?;
+        }
+        Ok(())
+    }
+}
