@@ -16,11 +16,11 @@ mod prove;
 mod reference;
 mod rules;
 mod setup;
+mod sim;
 mod soak;
 mod steps;
 mod terms;
 mod testnet;
-mod twins;
 mod unit;
 mod upgrade;
 
@@ -70,8 +70,8 @@ enum Task {
     Upgrade,
     /// Fuzz the decoders with libFuzzer; needs a C++ compiler.
     Fuzz(fuzz::Options),
-    /// Run clusters in which two nodes share a validator key, under seeded partitions and restarts.
-    Twins(twins::Options),
+    /// Simulate validator sets under seeded faults, in virtual time.
+    Sim(sim::Options),
     /// Break the contracts in known places; the tests must notice each.
     Mutants {
         /// What to break.
@@ -144,7 +144,7 @@ fn main() -> ExitCode {
             .and_then(|()| step("panels and rules", &mut generate::command(&["live", &prometheus])))
             .map(|()| ExitCode::SUCCESS),
         Task::Fuzz(options) => fuzz::run(&options).map(|()| ExitCode::SUCCESS),
-        Task::Twins(options) => twins::run(&options).map(|()| ExitCode::SUCCESS),
+        Task::Sim(options) => sim::run(&options),
         Task::Dist(options) => dist::run(&options).map(|()| ExitCode::SUCCESS),
         Task::Gen { check } => generated(check).map(|()| ExitCode::SUCCESS),
     };

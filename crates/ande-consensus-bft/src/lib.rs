@@ -63,6 +63,8 @@ mod config;
 mod context;
 mod engine;
 mod evidence;
+#[cfg(feature = "test-support")]
+mod forgery;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod height_sets;
@@ -83,6 +85,8 @@ mod wire;
 pub use address::AddressError;
 pub use config::BftConfig;
 pub use engine::BftEngine;
+#[cfg(feature = "test-support")]
+pub use forgery::forge_proposal;
 pub use log_file::recover_log;
 pub use metrics::export_metrics;
 #[cfg(feature = "test-support")]

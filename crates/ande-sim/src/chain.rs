@@ -1,104 +1,30 @@
-//! A stand-in for the sequencer and its database. It applies the product's rules for headers and
+//! A stand-in for the sequencer. It applies the product's rules for headers and
 //! timestamps, and replaces execution by a hash.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::RangeInclusive,
-    sync::Arc,
-    time::Instant,
-};
+use std::{ops::RangeInclusive, sync::Arc, time::Instant};
 
 use alloy_primitives::{Address, B256, Bytes, keccak256};
 use alloy_rlp::Encodable;
 use ande_consensus_api::{
     AppError, Application, Candidate, Evidence, Parent, StartHeight, Turn, Verdict,
 };
-use ande_primitives::{Block, Commit, Era, ForcedPosition, Header, Height, Round, Transactions};
+use ande_consensus_bft::forge_proposal;
+use ande_primitives::{Block, Commit, ForcedPosition, Header, Height, Round, Transactions};
 use ande_sequencer::{SequencerConfig, check_candidate, check_time};
 use async_trait::async_trait;
 use tokio::sync::watch;
 
 use crate::{
     Invariant,
-    l1::Contract,
+    fault::Kind,
     process::Process,
+    signer::Signer,
+    store::Store,
     world::{CHAIN_ID, now, sleep},
 };
 
-pub(crate) const GENESIS: B256 = B256::repeat_byte(0x11);
 /// The maximum time without a block on an idle chain, in milliseconds.
 const HEARTBEAT_MS: u64 = 1_500;
-
-/// A node's database.
-#[derive(Default)]
-pub(crate) struct Store {
-    pub(crate) commits: Vec<Commit>,
-    /// The blocks for the next height that the node has validated or built.
-    candidates: Vec<Candidate>,
-    built: BTreeMap<Round, Block>,
-    /// The transactions that the node has acknowledged and that are in none of its blocks.
-    pub(crate) journal: BTreeSet<Bytes>,
-    /// The transactions from peers. They are lost in a restart.
-    pub(crate) gossiped: BTreeSet<Bytes>,
-    pub(crate) included: BTreeSet<Bytes>,
-    /// The last final state of the contracts that the node has stored.
-    pub(crate) l1: Option<Arc<Contract>>,
-    committed_at: u64,
-}
-
-impl Store {
-    pub(crate) fn parent(&self) -> Parent {
-        self.commits.last().map_or(Parent::genesis(GENESIS), |last| Parent::of(&last.block.header))
-    }
-
-    pub(crate) fn next(&self) -> Height {
-        Height(self.commits.len() as u64 + 1)
-    }
-
-    pub(crate) fn commit_at(&self, height: Height) -> Option<&Commit> {
-        self.commits.get((height.0 as usize).checked_sub(1)?)
-    }
-
-    pub(crate) fn l1_era(&self) -> Era {
-        self.l1.as_ref().map_or(Era(0), |l1| l1.era())
-    }
-
-    pub(crate) fn era_of(&self, height: Height) -> Era {
-        self.l1.as_ref().map_or(Era(0), |l1| l1.era_of(height))
-    }
-
-    pub(crate) fn drop_candidates(&mut self) {
-        self.candidates.clear();
-        self.built.clear();
-    }
-
-    /// Removes and returns the blocks of eras that had ended at their height. Their transactions
-    /// return to the journal.
-    pub(crate) fn drop_reorged(&mut self) -> Vec<Commit> {
-        let counts = |it: &Commit| it.block.header.era >= self.era_of(it.block.height());
-        let dropped =
-            self.commits.split_off(self.commits.iter().take_while(|it| counts(it)).count());
-        for transaction in dropped.iter().flat_map(|commit| commit.block.transactions.iter()) {
-            self.included.remove(transaction);
-            self.journal.insert(transaction.clone());
-        }
-        if !dropped.is_empty() {
-            self.drop_candidates();
-        }
-        dropped
-    }
-
-    fn append(&mut self, commit: Commit) {
-        for transaction in commit.block.transactions.iter() {
-            self.journal.remove(transaction);
-            self.gossiped.remove(transaction);
-            self.included.insert(transaction.clone());
-        }
-        self.commits.push(commit);
-        self.drop_candidates();
-        self.committed_at = now();
-    }
-}
 
 /// The first five fields of an Ethereum header, which are all that consensus and batches read.
 fn execute(parent: B256, beneficiary: Address, transactions: &Transactions) -> Bytes {
@@ -112,12 +38,17 @@ fn execute(parent: B256, beneficiary: Address, transactions: &Transactions) -> B
 
 pub(crate) struct Chain {
     process: Arc<Process>,
+    signer: Arc<Signer>,
     paused: watch::Sender<bool>,
 }
 
 impl Chain {
-    pub(crate) fn new(process: &Arc<Process>) -> Arc<Self> {
-        Arc::new(Self { process: process.clone(), paused: watch::Sender::new(false) })
+    pub(crate) fn new(process: &Arc<Process>, signer: &Arc<Signer>) -> Arc<Self> {
+        Arc::new(Self {
+            process: process.clone(),
+            signer: signer.clone(),
+            paused: watch::Sender::new(false),
+        })
     }
 
     fn store(&self) -> parking_lot::MutexGuard<'_, Store> {
@@ -158,6 +89,7 @@ impl Chain {
             check_time(candidate, clock, start.parent.timestamp_ms, tolerance)
                 .inspect_err(|_| world.count("abstention because of a timestamp"))?;
         }
+        self.note_valid(&candidate.block);
         let stored = self.write(|store| {
             let is_next = store.next() == start.height;
             if is_next && !store.candidates.contains(candidate) {
@@ -168,6 +100,24 @@ impl Chain {
         match stored.await {
             Ok(is_next) => is_next.then_some(()).ok_or_else(moved),
             Err(error) => Err(Verdict::Unknown(error.to_string())),
+        }
+    }
+
+    fn note_valid(&self, block: &Block) {
+        self.process.world.history.lock().validated.insert((self.process.node.index, block.hash()));
+    }
+
+    /// Proposes the block of this key's next turn in round 0, and a block of round 0 later on.
+    async fn propose_false_round(&self, Turn { start, round }: &Turn) {
+        let (world, next_turn) = (self.process.world, start.set.committee.size() as u32);
+        let (claimed, counter) = match round {
+            Round(0) => (Round(next_turn), "forged proposal of a later round"),
+            _ => (Round(0), "forged lock round"),
+        };
+        let block = self.new_block(&Turn { start: start.clone(), round: claimed });
+        let forged = forge_proposal(self.signer.clone(), start, *round, &block).await;
+        for (channel, data) in forged.inspect(|_| world.count(counter)).into_iter().flatten() {
+            world.network.publish(world, self.process.node.index, channel, data);
         }
     }
 
@@ -234,7 +184,12 @@ impl Application for Chain {
     }
 
     async fn build(&self, turn: &Turn, _: Instant) -> Result<Block, AppError> {
+        if self.process.has_fault(|kind| matches!(kind, Kind::FalseRounds)) {
+            self.propose_false_round(turn).await;
+            return Err(AppError::Unavailable("the proposal is forged".into()));
+        }
         let (block, round) = (self.new_block(turn), turn.round);
+        self.note_valid(&block);
         let built = self.write(|store| {
             if store.parent() != turn.start.parent {
                 return Err(AppError::Unavailable("the tip moved".into()));
@@ -253,7 +208,11 @@ impl Application for Chain {
 
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
         if candidate.valid_round.is_some() {
-            self.process.world.count("block proposed again");
+            self.process.world.on_proposed_again(
+                self.process.node.index,
+                &start.set,
+                &candidate.block,
+            );
         }
         self.check(start, candidate, false).await.err().unwrap_or(Verdict::Valid)
     }
@@ -282,6 +241,14 @@ impl Application for Chain {
             process
                 .log(format_args!("commits {era}/{height}/{} {hash:#}", commit.certificate.round));
             process.world.on_commit(process.node.index, &commit.block);
+            let set =
+                store.l1.as_ref().and_then(|l1| l1.sets.get(&(*era, commit.block.header.epoch)));
+            let round = set
+                .map(|set| StartHeight::after(tip, set.clone()).round_of(commit.block.header.skip));
+            if round > Some(commit.certificate.round) {
+                let detail = format!("block {height} is certified before its round");
+                process.world.fail(Invariant::Certified, detail);
+            }
             store.append(commit);
             Ok(())
         });

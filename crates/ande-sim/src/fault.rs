@@ -26,6 +26,12 @@ impl Group {
     }
 }
 
+impl FromIterator<usize> for Group {
+    fn from_iter<I: IntoIterator<Item = usize>>(indexes: I) -> Self {
+        Self(indexes.into_iter().fold(0, |bits, index| bits | 1 << index))
+    }
+}
+
 impl fmt::Display for Group {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&Vec::from_iter(self.iter().map(|index| format!("n{index}"))).join(","))
@@ -39,7 +45,7 @@ pub(crate) enum Moment {
     /// At one of the node's next disk operations, each of which has a step before and after its
     /// sync.
     DiskStep(u64),
-    /// Shortly after the node has locked on a block.
+    /// Shortly after the node has locked on a block. The node then restarts within the height.
     AfterLock,
 }
 
@@ -51,6 +57,8 @@ pub(crate) enum Kind {
     Reorder(u64),
     /// This percentage of the messages to the nodes is lost.
     Loss(u64),
+    /// The nodes get votes, but no blocks.
+    BlockLoss,
     /// The nodes are cut off from the others. A silent partition leaves the connections open.
     Partition {
         is_silent: bool,
@@ -69,6 +77,8 @@ pub(crate) enum Kind {
     SlowDisk(u64),
     /// The node sends damaged and replayed messages to all peers.
     Flood,
+    /// The Byzantine nodes propose blocks that claim to be from other rounds.
+    FalseRounds,
     /// The node cannot reach its remote signer.
     SignerOutage,
     /// The nodes cannot reach L1.
@@ -103,6 +113,8 @@ impl Fault {
             Kind::Delay(_) => "fault: delay",
             Kind::Reorder(_) => "fault: reordering",
             Kind::Loss(_) => "fault: loss",
+            Kind::BlockLoss => "fault: loss of blocks",
+            Kind::FalseRounds => "fault: false rounds",
             Kind::Partition { .. } => "fault: partition",
             Kind::Skew(_) => "fault: clock skew",
             Kind::Crash { is_power_loss: true, .. } => "fault: power loss",
@@ -127,6 +139,8 @@ impl fmt::Display for Fault {
             Kind::Delay(ms) => write!(f, "messages to {nodes} are delayed by up to {ms} ms"),
             Kind::Reorder(ms) => write!(f, "messages to {nodes} are reordered within {ms} ms"),
             Kind::Loss(percent) => write!(f, "{percent}% of the messages to {nodes} are lost"),
+            Kind::BlockLoss => write!(f, "blocks do not reach {nodes}"),
+            Kind::FalseRounds => write!(f, "{nodes} propose blocks of other rounds"),
             Kind::Partition { is_silent: true } => write!(f, "silent partition of {nodes}"),
             Kind::Partition { .. } => write!(f, "partition of {nodes}"),
             Kind::Skew(ms) => write!(f, "the clock of {nodes} is off by {ms:+} ms"),

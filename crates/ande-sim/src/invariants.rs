@@ -22,7 +22,7 @@ use crate::{
 pub enum Invariant {
     /// At most one block has a quorum of precommits at one height in one era.
     Agreement,
-    /// A node commits only a block that has such a quorum.
+    /// A node commits only a block that has such a quorum, from the block's round or a later one.
     Certified,
     /// Final batches hold each height once and in order, and no node replaces their blocks.
     Finality,
@@ -65,6 +65,8 @@ pub(crate) struct History {
     votes: BTreeMap<(Era, Height), Tally>,
     /// The blocks with a quorum of precommits, and when they got it.
     certified: BTreeMap<(Era, Height), (B256, u64)>,
+    /// The blocks that each node has built or found valid.
+    pub(crate) validated: BTreeSet<(usize, B256)>,
     checkpoints: BTreeMap<(usize, Era, u64, B256), Vec<Checkpoint>>,
     /// The blocks in final batches, from height 1.
     pub(crate) finalized: Vec<(Era, B256)>,
@@ -167,6 +169,23 @@ impl World {
             _ => {}
         }
         Ok(())
+    }
+
+    /// Checks a block that a node treats as proposed again, which exempts the block from the limit
+    /// on its age.
+    pub(crate) fn on_proposed_again(&self, node: usize, set: &EpochSet, block: &Block) {
+        self.count("block proposed again");
+        let hash = block.hash();
+        self.check(|history| {
+            let mut votes = history.votes.get(&(set.era, block.height())).into_iter().flatten();
+            // A node that has validated the block before needs no polka.
+            let is_justified = history.validated.contains(&(node, hash))
+                || votes.any(|((_, kind, of), keys)| {
+                    (*kind, *of) == (VoteKind::Prevote, hash) && self.is_quorum(set, *keys)
+                });
+            let detail = || format!("n{node} believes a false lock round of {hash:#}");
+            is_justified.then_some(()).ok_or_else(|| (Invariant::Locking, detail()))
+        });
     }
 
     /// Checks a checkpoint that a key has released.

@@ -13,8 +13,8 @@ use ande_primitives::{
 
 use crate::{
     Invariant, Scenario,
-    chain::GENESIS,
     key::Key,
+    store::GENESIS,
     world::{CHAIN_ID, World},
 };
 

@@ -13,7 +13,7 @@
 //! | `node`, `process` | start, crash and restart the nodes |
 //! | `network`, `wal`, `platform` | implement the engine's platform |
 //! | `key`, `signer` | slashing protection's storage, and a remote signer with its lease |
-//! | `chain`, `poster`, `l1` | stand in for the sequencer, the batcher and the contracts |
+//! | `chain`, `store`, `poster`, `l1` | stand in for the sequencer, its database, the batcher and the contracts |
 //!
 //! # Determinism
 //!
@@ -39,6 +39,7 @@ mod process;
 mod random;
 mod scenario;
 mod signer;
+mod store;
 mod wal;
 mod world;
 

@@ -92,6 +92,11 @@ impl Network {
         state.update_connections(world);
     }
 
+    /// Publishes a message in the name of a node.
+    pub(crate) fn publish(&self, world: &World, node: usize, channel: Channel, data: Bytes) {
+        self.state.lock().obey(world, node, CtrlMsg::Publish(channel, data));
+    }
+
     /// Starts the transport of a process.
     pub(crate) fn listen(&'static self, process: Arc<Process>, policy: Policy) -> Handle {
         let ((order, mut orders), (event, events)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));

@@ -24,12 +24,13 @@ use tracing::Instrument as _;
 
 use crate::{
     Invariant,
-    chain::{Chain, Store},
+    chain::Chain,
     fault::Kind,
     platform::Simulated,
     poster::Poster,
     process::{Crash, Process},
     signer::Signer,
+    store::Store,
     wal,
     world::{CHAIN_ID, World, now, sleep},
 };
@@ -153,8 +154,8 @@ async fn main(process: Arc<Process>) {
 async fn run(process: &Arc<Process>) -> eyre::Result<()> {
     let (world, node) = (process.world, process.node);
     drop_reorged_blocks(process);
-    let (chain, signer) = (Chain::new(process), Signer::open(process));
-    let poster = Poster::new(process, &signer);
+    let signer = Signer::open(process);
+    let (chain, poster) = (Chain::new(process, &signer), Poster::new(process, &signer));
     *node.running.lock() = Some((process.clone(), poster.clone()));
     spawn_service(process, read_l1(process.clone()));
     spawn_service(process, async move { poster.run().await });

@@ -116,9 +116,7 @@ impl Poster {
             set.committee.get(peer.signer.address()).is_some()
                 && peer.cut(tip).is_some_and(|theirs| theirs.built.header == *header)
         }));
-        let mut keys = Group::default();
-        agreeing.iter().for_each(|peer| keys.add(peer.process.node.key));
-        if !world.is_quorum(set, keys) {
+        if !world.is_quorum(set, agreeing.iter().map(|peer| peer.process.node.key).collect()) {
             return Ok(());
         }
         let checkpoint = Checkpoint {

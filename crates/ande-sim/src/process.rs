@@ -20,6 +20,10 @@ use crate::{
     world::{World, now, sleep},
 };
 
+/// The downtime after a lock, in milliseconds. It is long enough for a standby to take over after a
+/// crash, and short enough for the height to be still open.
+const LOCK_DOWNTIME_MS: u64 = 300;
+
 /// A crash that waits for its moment.
 #[derive(Clone, Copy)]
 pub(crate) struct Crash {
@@ -115,7 +119,7 @@ impl Process {
             tokio::spawn(async move {
                 sleep(delay).await;
                 process.world.count("crash after a lock");
-                process.crash(crash);
+                process.crash(Crash { until: now() + LOCK_DOWNTIME_MS, ..crash });
             });
         }
     }

@@ -67,8 +67,15 @@ impl Scenario {
             latency: random.pick(&[5, 40, 150]),
             relays: random.percent(50),
         };
-        let count = random.within(3..13);
+        let count = random.within(2..11);
         let mut faults = Vec::from_iter((0..count).map(|_| scenario.draw_fault(random)));
+        if random.percent(40) {
+            faults.extend(scenario.draw_split_vote(random));
+        }
+        if let Some(key) = twin.filter(|_| random.percent(50)) {
+            let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::FalseRounds);
+            faults.push(Fault { id: 0, at: STARTS.start, duration: STARTS.end, nodes, kind });
+        }
         faults.sort_by_key(|fault| fault.at);
         scenario.faults = (0..).zip(faults).map(|(id, fault)| Fault { id, ..fault }).collect();
         scenario
@@ -96,9 +103,27 @@ impl Scenario {
         (0..self.keys.len()).filter(move |node| self.keys[*node] == key)
     }
 
+    /// Draws faults under which some validators lock on a block and the round still fails: one node
+    /// prevotes nil, and votes take longer than their timeout. Independent faults rarely do that.
+    fn draw_split_vote(&self, random: &mut Random) -> Vec<Fault> {
+        let all = Group::from_iter(0..self.keys.len());
+        let blind = (0..self.stakes.len() / 3).map(|_| random.index(self.stakes.len())).collect();
+        let mut kinds =
+            vec![(blind, Kind::BlockLoss), (all, Kind::Reorder(random.within(900..1_600)))];
+        let holders = self.remote.map(|key| self.nodes_of(key).collect());
+        if let Some(nodes) = holders.or_else(|| random.percent(70).then_some(all)) {
+            let crash =
+                Kind::Crash { moment: Moment::AfterLock, is_power_loss: random.percent(50) };
+            kinds.push((nodes, crash));
+        }
+        let (at, duration) = (random.within(STARTS), random.within(6_000..12_000));
+        let fault = |(nodes, kind)| Fault { id: 0, at, duration, nodes, kind };
+        kinds.into_iter().map(fault).collect()
+    }
+
     fn draw_fault(&self, random: &mut Random) -> Fault {
         let count = self.keys.len();
-        let all = Group((1 << count) - 1);
+        let all = Group::from_iter(0..count);
         let one = Group::of(random.index(count));
         let some = Group(random.within(1..all.0.into()) as u16);
         let any = random.pick(&[one, one, some, some, all]);

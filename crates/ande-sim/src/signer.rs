@@ -18,6 +18,7 @@ use async_trait::async_trait;
 use parking_lot::Mutex;
 
 use crate::{
+    Invariant,
     fault::Kind,
     key::Key,
     lease::{Lease, Verdict},
@@ -217,6 +218,10 @@ impl ConsensusSigner for Signer {
         process.log(format_args!("{verb} {kind:?} {era}/{height}/{round} {block_hash:#}"));
         match &signed {
             Ok(_) => {
+                if kind != VoteKind::Proposal && !process.node.wal.lock().is_synced() {
+                    let detail = format!("{process:?} signed a {kind:?} before its WAL was synced");
+                    process.world.fail(Invariant::Durability, detail);
+                }
                 process.node.note_vote(vote.into());
                 process.world.on_vote(process.node.key, vote);
                 if kind == VoteKind::Precommit && !block_hash.is_zero() {

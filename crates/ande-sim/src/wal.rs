@@ -29,9 +29,13 @@ impl File {
         self.synced.clone_from(&self.cached);
     }
 
+    pub(crate) fn is_synced(&self) -> bool {
+        self.cached == self.synced
+    }
+
     /// Keeps a random part of the writes since the last sync.
     pub(crate) fn lose_power(&mut self, world: &World) {
-        if self.cached == self.synced {
+        if self.is_synced() {
             return;
         }
         world.count("unsynced WAL entries at a power loss");

@@ -4,7 +4,6 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256};
 use ande_consensus_api::{AppError, BuiltIn, StartHeight, Turn};
-use ande_failpoint::corrupts;
 use ande_primitives::{Block, Canonical as _, Height, Round};
 use bytes::Bytes;
 use malachitebft_core_consensus::SignedConsensusMsg;
@@ -60,13 +59,7 @@ impl Service {
             );
             return;
         }
-        let mut turn = Turn { start: running.start.clone(), round };
-        if round == Round(0) && corrupts("propose-later-round") {
-            turn.round = Round(turn.start.set.committee.proposers().len() as u32);
-        }
-        if corrupts("claim-earlier-round") {
-            turn.round = Round(0);
-        }
+        let turn = Turn { start: running.start.clone(), round };
         // Another validator has work, and its transactions are on their way to this node.
         let called = round == Round(0) && !running.own_work;
         let nonce = self.next_nonce();
@@ -123,10 +116,7 @@ impl Service {
                 return;
             }
             let proposer = shared.address;
-            // The two rounds differ only in tests of faulty proposers.
-            let pol_round = (turn.round < round).then_some(turn.round);
-            let plan =
-                StreamPlan { height, round: round.max(turn.round), pol_round, proposer, nonce };
+            let plan = StreamPlan { height, round, pol_round: None, proposer, nonce };
             stream(&shared, plan, hash, bytes).await;
         });
     }

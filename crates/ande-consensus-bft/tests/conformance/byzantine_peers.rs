@@ -1,13 +1,13 @@
 //! Peers that lie or flood, with and without a seat.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::Arc;
 
 use ande_consensus_api::{
     Application as _, EnginePhase, OrderingEngine,
-    conformance::{Cluster, EngineFactory, Judge, Member, Options},
+    conformance::{Cluster, EngineFactory, Member, Options},
 };
 use ande_consensus_bft::{BftConfig, Flooder};
-use ande_primitives::{Height, Round};
+use ande_primitives::Height;
 use ande_telemetry::Metrics;
 
 use super::{Bft, factory};
@@ -115,21 +115,4 @@ async fn a_certificate_starts_a_height_when_no_known_member_is_left() {
     cluster.wait_height(&[2], 10).await;
     cluster.stop_all().await;
     cluster.check();
-}
-
-/// All validators find every new block too old. The proposers of later rounds falsely say that a
-/// quorum has prevoted for their blocks before, which would lift the check of the time.
-#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_new_block_with_a_false_lock_round_is_not_certified() {
-    ande_failpoint::arm("claim-earlier-round", "corrupt");
-    let options = Options { propose_timeout: Duration::from_millis(500), ..Options::four() };
-    let mut cluster = Cluster::new(factory(), options);
-    for index in MEMBERS {
-        cluster.chain(index).set_judge(Judge::Late);
-        cluster.start(index);
-    }
-    let is_over = |it: &Cluster| it.view(0).round >= Round(3) || it.chain(0).tip() > Height(0);
-    cluster.wait_for("round 3", is_over).await;
-    cluster.stop_all().await;
-    assert_eq!(cluster.chain(0).tip(), Height(0), "a block with a false lock round was certified");
 }

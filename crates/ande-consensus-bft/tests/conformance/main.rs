@@ -6,7 +6,6 @@ mod leaders;
 mod links;
 mod shares;
 mod slow_disk;
-mod twins;
 
 use std::{sync::Arc, time::Duration};
 
@@ -151,16 +150,4 @@ async fn a_node_that_has_just_caught_up_waits_for_nobody_who_leaves() {
         .expect("nobody waits for who has left");
     cluster.stop_all().await;
     cluster.check();
-}
-
-/// Nobody could catch up with a block that was certified before the round in which it says that it
-/// was built.
-#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn the_block_of_a_later_round_is_not_certified_in_the_first() {
-    ande_failpoint::arm("propose-later-round", "corrupt");
-    let mut cluster = Cluster::started(factory(), Options::four());
-    cluster.wait_height(&[0, 1, 2, 3], 2).await;
-    cluster.stop_all().await;
-    cluster.check();
-    assert!(cluster.chain(0).all().iter().all(|commit| commit.certificate.round.0 > 0));
 }

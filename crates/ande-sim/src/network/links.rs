@@ -34,6 +34,12 @@ pub(super) enum Packet {
     Response(u64, Bytes),
 }
 
+impl Packet {
+    fn is_block_part(&self) -> bool {
+        matches!(self, Self::Gossip(gossip) if gossip.channel == Channel::ProposalParts)
+    }
+}
+
 pub(super) struct Delivery {
     pub(super) from: usize,
     pub(super) to: usize,
@@ -73,6 +79,7 @@ impl Links {
                 Kind::Delay(ms) => delay += random.within(ms / 2..*ms),
                 Kind::Reorder(ms) => jitter += random.within(0..*ms),
                 Kind::Loss(percent) => is_lost |= random.percent(*percent),
+                Kind::BlockLoss => is_lost |= packet.is_block_part(),
                 _ => {}
             }
         }
