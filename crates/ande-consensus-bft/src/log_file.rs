@@ -60,6 +60,10 @@ pub fn recover_log(
 #[must_use]
 pub fn usable(log: &[u8], last_vote: Option<(Height, Signature)>) -> Option<(Height, usize)> {
     let height = Height(u64::from_be_bytes(*log.get(4..HEADER)?.first_chunk()?));
+    // A power failure while the file was created can leave zeros, which Malachite cannot open.
+    if log[..HEADER] == [0; HEADER] {
+        return None;
+    }
     let of_height = last_vote.filter(|(voted, _)| *voted == height);
     let mut lacking = of_height.map(|(_, signature)| EngineSignature::of_vote(signature));
     let mut end = HEADER;
@@ -170,6 +174,11 @@ mod tests {
             assert_eq!(recover(&log), (None, None), "{place}");
         }
         assert_eq!(recover(&whole[..HEADER - 1]), (None, None));
+    }
+
+    #[test]
+    fn a_wal_whose_header_never_reached_the_disk_is_removed() {
+        assert_eq!(recover(&[0; HEADER]), (None, None));
     }
 
     #[test]
