@@ -39,7 +39,7 @@ use crate::{
     context::{Address, BlockHash, Ctx, Height, Proposal, Vote},
     network::{Network, Progress, QUEUED_PER_HEIGHT},
     platform::Machine,
-    signing::{EngineSigner, EngineVerifier, LoggedSigner},
+    signing::{EngineSigner, EngineVerifier, LoggedSigner, ReplayFilter},
     wire::ProposalPart,
 };
 
@@ -263,10 +263,16 @@ async fn spawn(
     };
 
     let log = config.log_path();
-    let wal = platform.start_engine_wal(&log, registry, node.clone()).await.map_err(|error| {
-        EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
-    })?;
+    let mut wal =
+        platform.start_engine_wal(&log, registry, node.clone()).await.map_err(|error| {
+            EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
+        })?;
     keep(wal.get_cell());
+    if let Some(height) = signer.earlier_height() {
+        let filter = ReplayFilter { wal, signer: address, height: height.into() };
+        (wal, _) = Actor::spawn(None, filter, ()).await.map_err(start_error)?;
+        keep(wal.get_cell());
+    }
 
     let network =
         Network::start(&*platform, &config, &identity, peers, progress, verifier.clone(), registry);

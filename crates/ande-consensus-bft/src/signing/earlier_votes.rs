@@ -15,7 +15,7 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_primitives::{EpochSet, Round, Vote, VoteKind};
+use ande_primitives::{EpochSet, Height, Round, Vote, VoteKind};
 use parking_lot::Mutex;
 
 /// Number of prevotes that are remembered of each validator.
@@ -38,6 +38,11 @@ impl EarlierVotes {
         let locks = votes.iter().filter(|it| it.kind == VoteKind::Precommit && !is_nil(it));
         let lock = locks.max_by_key(|vote| vote.round).copied();
         Self(Arc::new(Inner { votes, lock, prevotes: Mutex::default() }))
+    }
+
+    /// The height of the votes, if there are any.
+    pub(crate) fn height(&self) -> Option<Height> {
+        self.0.votes.last().map(|vote| vote.height)
     }
 
     /// Records a vote whose signature is valid.

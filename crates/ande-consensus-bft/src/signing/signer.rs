@@ -51,6 +51,11 @@ impl EngineSigner {
         Self { earlier, ..self }
     }
 
+    /// The height at which the signer has recorded votes that another node may have cast.
+    pub(crate) fn earlier_height(&self) -> Option<Height> {
+        self.earlier.height()
+    }
+
     /// Whether this node can sign now. A node that has lost its remote signer cannot.
     pub(crate) fn is_active(&self) -> bool {
         self.signer.is_active()
