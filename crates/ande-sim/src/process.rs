@@ -88,7 +88,7 @@ impl Process {
         if !self.has_ended() {
             self.ended.cancel();
             self.world.network.close(self.world, self.node.index);
-            self.world.remote_signer.iter().for_each(|signer| signer.on_closed(self.id));
+            self.world.signers.get(&self.node.key).inspect(|signer| signer.on_closed(self.id));
         }
     }
 

@@ -14,6 +14,8 @@ use crate::{
 /// bring them to the edge of their quorum.
 const SIZES: [usize; 16] = [4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 7, 8, 9, 10];
 const MIN_MEMBERS: usize = 4;
+/// With ten keys and a twin, this many standbys fill a [`Group`].
+const MAX_SIGNERS: usize = 5;
 /// When faults start, in milliseconds.
 const STARTS: Range<u64> = 500..11_000;
 const DURATIONS: Range<u64> = 200..7_000;
@@ -32,8 +34,8 @@ pub struct Scenario {
     pub(crate) keys: Vec<usize>,
     /// The Byzantine key: two nodes use it, each with its own slashing protection.
     pub(crate) twin: Option<usize>,
-    /// The key that two nodes use through one remote signer.
-    pub(crate) remote: Option<usize>,
+    /// The keys that two nodes each use through a remote signer.
+    pub(crate) remote: Group,
     pub(crate) quorum: QuorumFraction,
     pub(crate) rules: ScheduleRules,
     /// The maximum latency of a healthy link, in milliseconds.
@@ -50,8 +52,9 @@ impl Scenario {
         // A majority quorum tolerates neither a Byzantine key nor a forgotten lock.
         let is_majority = random.percent(15);
         let twin = (!is_majority && random.percent(40)).then(|| random.index(size));
-        let remote = (!is_majority && random.percent(35)).then(|| random.index(size));
-        let remote = remote.filter(|key| Some(*key) != twin);
+        let signers = if is_majority { 0 } else { random.pick(&[0, 0, 0, 1, 2, MAX_SIGNERS]) };
+        let remote = (0..signers).map(|_| random.index(size)).filter(|key| Some(*key) != twin);
+        let remote: Group = remote.collect();
         let mode =
             random.pick(&[ScheduleMode::RoundRobin, ScheduleMode::Weighted, ScheduleMode::Ranked]);
         let (interval, windows) = random.pick(&[(1, 6), (1, 12), (2, 3), (3, 3)]);
@@ -59,7 +62,7 @@ impl Scenario {
             seed,
             faults: Vec::new(),
             stakes: draw_stakes(random, size, twin),
-            keys: (0..size).chain(twin).chain(remote).collect(),
+            keys: (0..size).chain(twin).chain(remote.iter()).collect(),
             twin,
             remote,
             quorum: if is_majority { QuorumFraction::MAJORITY } else { QuorumFraction::TWO_THIRDS },
@@ -110,11 +113,10 @@ impl Scenario {
         let blind = (0..self.stakes.len() / 3).map(|_| random.index(self.stakes.len())).collect();
         let mut kinds =
             vec![(blind, Kind::BlockLoss), (all, Kind::Reorder(random.within(900..1_600)))];
-        let holders = self.remote.map(|key| self.nodes_of(key).collect());
-        if let Some(nodes) = holders.or_else(|| random.percent(70).then_some(all)) {
+        if random.percent(70) {
             let crash =
                 Kind::Crash { moment: Moment::AfterLock, is_power_loss: random.percent(50) };
-            kinds.push((nodes, crash));
+            kinds.push((all, crash));
         }
         let (at, duration) = (random.within(STARTS), random.within(6_000..12_000));
         let fault = |(nodes, kind)| Fault { id: 0, at, duration, nodes, kind };
@@ -127,10 +129,9 @@ impl Scenario {
         let one = Group::of(random.index(count));
         let some = Group(random.within(1..all.0.into()) as u16);
         let any = random.pick(&[one, one, some, some, all]);
-        // The nodes of the remote signer, or else any node.
-        let holder = self
-            .remote
-            .map_or(one, |key| Group::of(random.pick(&Vec::from_iter(self.nodes_of(key)))));
+        let users = Vec::from_iter((0..count).filter(|node| self.remote.has(self.keys[*node])));
+        // A node of a remote signer, or else any node.
+        let holder = if users.is_empty() { one } else { Group::of(random.pick(&users)) };
         let (nodes, kind) = match random.within(0..27) {
             0..2 => (any, Kind::Delay(random.within(200..3_000))),
             2..6 => (any, Kind::Reorder(random.within(200..3_000))),
@@ -146,7 +147,9 @@ impl Scenario {
             18 => (any, Kind::Restart),
             19 => (any, Kind::FullDisk),
             20 => (any, Kind::SlowDisk(random.within(50..800))),
-            21 if self.remote.is_some() => (holder, Kind::SignerOutage),
+            21 if !users.is_empty() && random.percent(60) => {
+                (random.pick(&[any, holder]), Kind::SignerOutage)
+            }
             21 => (one, Kind::Flood),
             22 => (any, Kind::L1Outage),
             23 => (Group::default(), Kind::L1Reorg(1 + random.index(FINALITY_DEPTH))),

@@ -123,14 +123,13 @@ pub(crate) struct Signer {
 impl Signer {
     pub(crate) fn open(process: &Arc<Process>) -> Arc<Self> {
         let (world, node) = (process.world, process.node);
-        let is_remote = world.scenario.remote == Some(node.key);
-        let remote = world.remote_signer.as_ref().filter(|_| is_remote);
+        let remote = world.signers.get(&node.key);
         let guard = remote.map(|remote| remote.guard.clone()).unwrap_or_else(|| {
             let (key, domain) = (world.keys[node.key].clone(), world.domain.clone());
             let storage = NodeStorage { process: process.clone(), free: CAPACITY };
             Arc::new(GuardedSigner::with_storage(key, domain, storage, node.records.lock().clone()))
         });
-        let is_active = AtomicBool::new(!is_remote);
+        let is_active = AtomicBool::new(remote.is_none());
         Arc::new(Self { process: process.clone(), guard, remote, is_active })
     }
 

@@ -62,7 +62,8 @@ pub(crate) struct World {
     pub(crate) domain: Domain,
     pub(crate) keys: Vec<Key>,
     pub(crate) nodes: Vec<Node>,
-    pub(crate) remote_signer: Option<RemoteSigner>,
+    /// The remote signers by the index of their key.
+    pub(crate) signers: BTreeMap<usize, RemoteSigner>,
     pub(crate) network: Network,
     pub(crate) l1: Mutex<L1>,
     pub(crate) history: Mutex<History>,
@@ -79,7 +80,11 @@ impl World {
         let nodes = scenario.keys.iter().enumerate().map(|(index, key)| Node::new(index, *key));
         let nodes = Vec::from_iter(nodes);
         Box::leak(Box::new(Self {
-            remote_signer: scenario.remote.map(|key| RemoteSigner::new(&keys[key], &domain)),
+            signers: scenario
+                .remote
+                .iter()
+                .map(|key| (key, RemoteSigner::new(&keys[key], &domain)))
+                .collect(),
             network: Network::new(&nodes, &keys),
             l1: Mutex::new(L1::new(&scenario, &keys)),
             history: Mutex::default(),

@@ -63,7 +63,7 @@ impl Pool {
         let (scenario, reader) = self.running.remove(&pid).ok_or(io::ErrorKind::NotFound)?;
         let outcome = serde_json::from_str(&io::read_to_string(reader)?).unwrap_or_else(|_| {
             let detail = format!("the run used {cpu:.0?} of CPU time and ended with {status}");
-            let violation = Violation { invariant: Invariant::NoFailure, at: u64::MAX, detail };
+            let violation = Violation { invariant: Invariant::NoFailure, at: 0, detail };
             Outcome { violation: Some(violation), ..Outcome::default() }
         });
         Ok(Some(Finished { scenario, outcome, cpu }))
