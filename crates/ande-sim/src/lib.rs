@@ -7,7 +7,7 @@
 //!
 //! | Files | Job |
 //! |---|---|
-//! | `scenario`, `fault` | draw the cluster and the faults from the seed |
+//! | `scenario`, `fault`, `shrink` | draw the cluster and the faults from the seed, and shorten the schedule |
 //! | `driver`, `world` | run the schedule, and hold the state that all nodes share |
 //! | `invariants` | check each signature, commit and final batch when it happens |
 //! | `node`, `process` | start, crash and restart the nodes |
@@ -38,6 +38,7 @@ mod poster;
 mod process;
 mod random;
 mod scenario;
+mod shrink;
 mod signer;
 mod store;
 mod wal;
@@ -48,4 +49,5 @@ pub use fault::Fault;
 pub use invariants::{Invariant, Violation};
 pub use random::Random;
 pub use scenario::Scenario;
+pub use shrink::shrink;
 pub use world::elapsed;

@@ -8,23 +8,22 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_sim::Scenario;
+use ande_sim::{Scenario, shrink};
 use clap::Parser;
 use tracing_subscriber::EnvFilter;
 
 use crate::{
     pool::Pool,
     report::{Failure, Report},
-    shrink::shrink,
 };
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 const EXAMPLES: &str = "\
 Examples:
-  cargo xtask sim --seeds 10000        run a long campaign
-  cargo xtask sim --seeds 100 --twice  check that runs are repeatable
-  cargo xtask sim --seed 7 --trace     print every event of one run
-  RUST_LOG=info cargo xtask sim --seed 7 --trace   add the nodes' logs";
+  cargo xtask sim --seeds 10000                   run a long campaign
+  cargo xtask sim --seeds 100 --twice             check that runs are repeatable
+  cargo xtask sim --seed 7 --trace                print every event of one run
+  RUST_LOG=info cargo xtask sim --seed 7 --trace  add the nodes' logs";
 
 /// Simulates validator sets under seeded faults, and checks their safety and liveness.
 #[derive(Parser)]
@@ -112,7 +111,11 @@ fn campaign(options: &Options) -> io::Result<Report> {
     for (mut scenario, mut violation) in failed {
         if options.only.is_none() {
             eprintln!("shortening the schedule of seed {}", scenario.seed);
-            (scenario, violation) = shrink(scenario, violation)?;
+            let mut pool = Pool::new(1, false);
+            (scenario, violation) = shrink(scenario, violation, |shorter| {
+                let run = pool.next(iter::once(shorter.clone()))?;
+                io::Result::Ok(run.and_then(|run| run.outcome.violation))
+            })?;
         }
         report.failures.push(Failure::new(&scenario, violation));
     }

@@ -10,8 +10,6 @@ mod interpose;
 mod pool;
 #[cfg(target_os = "linux")]
 mod report;
-#[cfg(target_os = "linux")]
-mod shrink;
 
 fn main() -> eyre::Result<std::process::ExitCode> {
     #[cfg(target_os = "linux")]

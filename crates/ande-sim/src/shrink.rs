@@ -1,25 +1,20 @@
 //! Shortens the schedule of a failed run.
 
-use std::{io, iter};
+use crate::{Scenario, Violation};
 
-use ande_sim::{Scenario, Violation};
-
-use crate::pool::Pool;
-
-/// Removes faults one at a time for as long as the same invariant is still violated. No single
+/// Removes faults one at a time for as long as `run` still violates the same invariant. No single
 /// fault can be removed from the result.
-pub(crate) fn shrink(
+pub fn shrink<E>(
     mut scenario: Scenario,
     mut violation: Violation,
-) -> io::Result<(Scenario, Violation)> {
-    let mut pool = Pool::new(1, false);
+    mut run: impl FnMut(&Scenario) -> Result<Option<Violation>, E>,
+) -> Result<(Scenario, Violation), E> {
     loop {
         let before = scenario.faults.len();
         for index in (0..before).rev() {
             let mut shorter = scenario.clone();
             shorter.faults.remove(index);
-            let found = pool.next(iter::once(shorter.clone()))?.and_then(|it| it.outcome.violation);
-            if let Some(same) = found.filter(|found| found.invariant == violation.invariant) {
+            if let Some(same) = run(&shorter)?.filter(|it| it.invariant == violation.invariant) {
                 (scenario, violation) = (shorter, same);
             }
         }
