@@ -2,8 +2,8 @@
 //!
 //! [`BftEngine`] implements [`OrderingEngine`](ande_consensus_api::OrderingEngine) and is
 //! configured with a [`BftConfig`]. Malachite provides the state machine, the WAL and value sync.
-//! This crate adds the encoding, signatures, network and block transfer, and exports no Malachite
-//! type.
+//! This crate adds the encoding, signatures, network and block transfer, and exports Malachite's types
+//! only in [`platform`].
 //!
 //! # Heights and rounds
 //!
@@ -63,12 +63,15 @@ mod config;
 mod context;
 mod engine;
 mod evidence;
+#[cfg(feature = "test-support")]
+mod forgery;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod height_sets;
 mod log_file;
 mod metrics;
 mod network;
+pub mod platform;
 mod scheme;
 mod service;
 mod shares;
@@ -82,6 +85,8 @@ mod wire;
 pub use address::AddressError;
 pub use config::BftConfig;
 pub use engine::BftEngine;
+#[cfg(feature = "test-support")]
+pub use forgery::forge_proposal;
 pub use log_file::recover_log;
 pub use metrics::export_metrics;
 #[cfg(feature = "test-support")]
