@@ -105,6 +105,6 @@ fn every_file_that_is_mounted_is_made_or_in_the_repository() -> Result<()> {
         let path = rest.split(':').next().unwrap_or(rest).trim_start_matches('/');
         assert!(dir.join(path).exists(), "{line}");
     }
-    assert_eq!(made, 31, "mounts of the testnet's directory");
+    assert_eq!(made, 39, "mounts of the testnet's directory");
     Ok(())
 }

@@ -36,7 +36,8 @@ pub(crate) fn build(dir: &Path, browser: Option<&Path>) -> Result<()> {
         let (text, linked) = sources::redirect(page, &read(page)?, |path| root.join(path).exists());
         write(&staging.join(page), &text)?;
         for source in linked {
-            write(&staging.join(sources::copy_name(&source)), &sources::text(&root.join(source))?)?;
+            let content = sources::content(&root.join(&source))?;
+            write(&staging.join(sources::copy_name(&source)), content)?;
         }
     }
     let summary = contents::summary(Path::new(INDEX), &read(Path::new(INDEX))?, &pages)?;
@@ -60,11 +61,11 @@ fn pages(root: &Path) -> Result<Vec<PathBuf>> {
     Ok(String::from_utf8(output.stdout)?.lines().map(PathBuf::from).collect())
 }
 
-fn write(file: &Path, text: &str) -> Result<()> {
+fn write(file: &Path, content: impl AsRef<[u8]>) -> Result<()> {
     if let Some(dir) = file.parent() {
         fs::create_dir_all(dir)?;
     }
-    fs::write(file, text).wrap_err_with(|| format!("cannot write {}", file.display()))
+    fs::write(file, content).wrap_err_with(|| format!("cannot write {}", file.display()))
 }
 
 /// Resolves a link of `page` to a path relative to the root of the repository.

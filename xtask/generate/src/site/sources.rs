@@ -1,5 +1,5 @@
 //! Links from pages to source files. The site has a copy of each linked file as plain text, so it
-//! needs no hosted repository.
+//! needs no hosted repository. Images are copied unchanged.
 
 use std::{
     fs,
@@ -28,7 +28,7 @@ pub(super) fn redirect(
         if link.is_empty() || link.ends_with(".md") || !exists(&source) {
             redirected += &format!("]({part}");
         } else {
-            redirected += &format!("]({}{SUFFIX}{rest}", link.trim_end_matches('/'));
+            redirected += &format!("]({}{rest}", copy_name(link.trim_end_matches('/').as_ref()));
             linked.push(source);
         }
     }
@@ -37,19 +37,20 @@ pub(super) fn redirect(
 
 /// The path of a source file's copy in the site.
 pub(super) fn copy_name(source: &Path) -> String {
-    format!("{}{SUFFIX}", source.display())
+    let is_image = source.extension().is_some_and(|extension| extension == "png");
+    format!("{}{}", source.display(), if is_image { "" } else { SUFFIX })
 }
 
 /// The content of a file, or the sorted names in a directory.
-pub(super) fn text(source: &Path) -> Result<String> {
+pub(super) fn content(source: &Path) -> Result<Vec<u8>> {
     let Ok(entries) = fs::read_dir(source) else {
-        return fs::read_to_string(source).wrap_err_with(|| source.display().to_string());
+        return fs::read(source).wrap_err_with(|| source.display().to_string());
     };
     let mut names = entries
         .map(|entry| Ok(format!("{}\n", entry?.file_name().display())))
         .collect::<Result<Vec<_>>>()?;
     names.sort();
-    Ok(names.concat())
+    Ok(names.concat().into_bytes())
 }
 
 #[cfg(test)]
@@ -67,5 +68,11 @@ mod tests {
             "[a](../src/a.rs.txt) [b](b.md#c) [c](#d) [d](https://e/f.rs) [e](../src.txt)"
         );
         assert_eq!(linked, ["src/a.rs", "src"].map(PathBuf::from));
+    }
+
+    #[test]
+    fn an_image_is_copied_under_its_own_name() {
+        let (text, linked) = redirect(Path::new("docs/x.md"), "![a](a.png)", |_| true);
+        assert_eq!((text.as_str(), copy_name(&linked[0]).as_str()), ("![a](a.png)", "docs/a.png"));
     }
 }
