@@ -65,7 +65,14 @@ describe('amounts and text', () => {
 })
 
 describe('a pasted transaction', () => {
-  const fields = { chainId: 7, to: account.address, value: 5n, nonce: 3, gas: 10n, maxFeePerGas: 2n }
+  const fields = {
+    chainId: 7,
+    to: account.address,
+    value: 5n,
+    nonce: 3,
+    gas: 10n,
+    maxFeePerGas: 2n,
+  }
 
   test('is decoded with its sender, across line breaks', async () => {
     const raw = await account.signTransaction(fields)
@@ -80,7 +87,9 @@ describe('a pasted transaction', () => {
     const raw = await account.signTransaction(fields)
     await expect(decodeSigned(raw, 8)).rejects.toThrow('Sign it again for chain ID 8')
     await expect(decodeSigned(raw.slice(0, -2), 7)).rejects.toThrow('Paste the whole')
-    await expect(decodeSigned(`0x${'11'.repeat(32)}`, 7)).rejects.toThrow('Never paste a private key')
+    await expect(decodeSigned(`0x${'11'.repeat(32)}`, 7)).rejects.toThrow(
+      'Never paste a private key',
+    )
     await expect(decodeSigned(`0x${'00'.repeat(32_769)}`, 7)).rejects.toThrow('32,768 bytes')
   })
 })
