@@ -97,7 +97,7 @@ impl Seek for OpenFile {
 impl Write for OpenFile {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         // The last page may still have space, so an entry can be torn between two of its writes.
-        if self.position >= self.size_bytes()? && self.position % 3 == 0 {
+        if self.position >= self.size_bytes()? && self.position.is_multiple_of(3) {
             self.process.check_space()?;
         }
         self.with(|file| file.write(bytes))
