@@ -57,7 +57,7 @@ export async function createPool(
 ): Promise<Address> {
   const { l1, manifest, onL1 } = devnet
   const wallet = operator.l1Wallet
-  const hasFactory = () => l1.getCode({ address: poolFactoryAddress })
+  const hasFactory = () => l1.getCode({ address: poolFactoryAddress, blockTag: 'pending' })
   if (!(await hasFactory())) {
     const data = concat([zeroHash, bytecodeOf('AndePoolFactory')])
     await onL1(wallet.sendTransaction({ to: DETERMINISTIC_DEPLOYER, data })).catch(

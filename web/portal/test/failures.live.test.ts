@@ -6,9 +6,9 @@ import {
   button,
   connect,
   devnet,
-  entry,
   newVisitor,
   sees,
+  seesDeposit,
   transfer,
 } from './support/browser.js'
 
@@ -45,7 +45,7 @@ test.concurrent('each failure of a deposit says what to do, and sends nothing', 
 
   await page.getByLabel('Amount').fill('0.1')
   await button(page, 'Deposit').dblclick()
-  await sees(entry(page, 'Deposit of 0.1 ETH'), 'Complete')
+  await seesDeposit(page, 0.1)
   expect(wallet.sent).toHaveLength(1)
 })
 

@@ -12,6 +12,7 @@ import {
   entry,
   newVisitor,
   sees,
+  seesDeposit,
   transfer,
 } from './support/browser.js'
 
@@ -26,8 +27,7 @@ test.concurrent(
     await connect(page)
 
     await transfer(page, 'Deposit', '2')
-    await sees(entry(page, 'Deposit of 2 ETH'), 'Complete')
-    // A deposit delivers slightly less if another one raises the queue's fee first.
+    await seesDeposit(page, 2)
     expect(Number(await l2.getBalance(user)) / 1e18).toBeCloseTo(2, 3)
 
     await transfer(page, 'Withdraw', '0.5')
@@ -42,7 +42,7 @@ test.concurrent(
 
     page = await open('bridge')
     await connect(page)
-    await sees(entry(page, 'Deposit of 2 ETH'), 'Complete')
+    await seesDeposit(page, 2)
     await sees(withdrawal(), 'Ready to claim')
     await inspect(page, 'bridge')
     const before = await l1.getBalance(user)
@@ -197,7 +197,7 @@ test.concurrent('without portal.json, the page reads L1 through the wallet', asy
   await sees(page, 'This portal reads L1 through your wallet')
   await connect(page)
   await transfer(page, 'Deposit', '1')
-  await sees(entry(page, 'Deposit of 1 ETH'), 'Complete')
+  await seesDeposit(page, 1)
   await transfer(page, 'Withdraw', '0.25')
   await sees(page, 'Your withdrawal of 0.25 ETH is sent')
   await button(page, 'Switch to L1').click()

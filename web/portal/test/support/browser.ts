@@ -141,6 +141,16 @@ export function entry(page: Page, name: string): Locator {
   return page.getByRole('listitem', { name, exact: true })
 }
 
+/**
+ * Waits until a deposit of ether is complete. Slightly less arrives if the deposit of another test
+ * raises the queue's fee first, and the page shows the amount that arrived.
+ */
+export async function seesDeposit(page: Page, ether: number): Promise<void> {
+  const amounts = [`${ether}`, `${(ether - 0.0001).toFixed(4)}\\d*`].join('|')
+  const name = new RegExp(`^Deposit of (${amounts}) ETH$`)
+  await sees(page.getByRole('listitem', { name }), 'Complete')
+}
+
 /** Waits until a text is visible. */
 export function sees(scope: Page | Locator, text: string | RegExp): Promise<void> {
   return scope.getByText(text).filter({ visible: true }).first().waitFor()

@@ -51,22 +51,27 @@ export class TestWallet {
         }),
       ),
     )
-    await context.addInitScript((info) => {
-      const send = Reflect.get(window, info.rdns) as (request: Request) => Promise<Response>
-      const provider = {
-        async request({ method, params }: Request) {
-          const { result, error } = await send({ method, params })
-          if (error) throw error
-          return result
-        },
-        on: (event: string, listener: () => void) => addEventListener(info.rdns + event, listener),
-        removeListener: (event: string, listener: () => void) =>
-          removeEventListener(info.rdns + event, listener),
-      }
-      const detail = { info: { ...info, uuid: crypto.randomUUID() }, provider }
-      const announce = () => dispatchEvent(new CustomEvent('eip6963:announceProvider', { detail }))
-      addEventListener('eip6963:requestProvider', announce)
-    }, this.info)
+    await context.addInitScript(
+      (info) => {
+        const send = Reflect.get(window, info.rdns) as (request: Request) => Promise<Response>
+        const provider = {
+          async request({ method, params }: Request) {
+            const { result, error } = await send({ method, params })
+            if (error) throw error
+            return result
+          },
+          on: (event: string, listener: () => void) =>
+            addEventListener(info.rdns + event, listener),
+          removeListener: (event: string, listener: () => void) =>
+            removeEventListener(info.rdns + event, listener),
+        }
+        const detail = { info, provider }
+        const announce = () =>
+          dispatchEvent(new CustomEvent('eip6963:announceProvider', { detail }))
+        addEventListener('eip6963:requestProvider', announce)
+      },
+      { ...this.info, uuid: crypto.randomUUID() },
+    )
   }
 
   /** Selects a network, as the user can do inside the wallet. */
