@@ -36,9 +36,14 @@ test.concurrent('each failure of a deposit says what to do, and sends nothing', 
     'you have 1 ETH on L1. Enter a smaller amount',
   )
   await inspect(page, 'failure')
+  // A phone scrolls to the message.
+  await page.setViewportSize({ width: 360, height: 640 })
   // The balance covers this amount, but not the bridge's fee as well.
   await transfer(page, 'Deposit', '1')
   expect(await alert(page, 'Not enough funds')).toContain('add ether')
+  const bottom = () => page.getByRole('alert').evaluate((it) => it.getBoundingClientRect().bottom)
+  const bar = await page.getByRole('navigation').boundingBox()
+  await expect.poll(bottom).toBeLessThanOrEqual(bar?.y ?? 0)
   await transfer(page, 'Deposit', '0,1')
   expect(await alert(page, 'not a number')).toContain('such as 0.5')
   expect(wallet.sent).toEqual([])
@@ -139,7 +144,7 @@ test.concurrent('the views show real values, and markup in names stays text', as
 
   await page.getByRole('link', { name: 'Trust' }).click()
   const { attesters, delay, address } = await getBridgeTrust(l1, { targetChain: chain })
-  await sees(page, `if ${attesters?.threshold} of ${attesters?.members.length} attester`)
+  await sees(page, `by ${attesters?.threshold} of ${attesters?.members.length} attester`)
   await sees(page, `during the delay of ${delay} seconds`)
   await sees(page, address)
   await inspect(page, 'trust')

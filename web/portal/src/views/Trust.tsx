@@ -31,8 +31,8 @@ function Attesters({ trust: { attesters, verifier } }: { trust: BridgeTrust }): 
     <Card title="Attesters" aside={size}>
       <p>
         Attesters execute every block themselves, and {threshold} must sign before the bridge pays.
-        Alone they can steal nothing. If {members.length - threshold + 1} of them stop, withdrawals
-        stop too.
+        Alone they can steal nothing. Without {members.length - threshold + 1} of them, withdrawals
+        stop.
       </p>
       <ul class="stack compact">
         {members.map(({ address, endpoint }) => (
@@ -62,8 +62,8 @@ function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }
     <>
       <BridgeNotices bridge={trust} />
       <Notice tone="info" title="In short">
-        Your funds can be stolen if {approvers} collude with the owner, or with validators that hold
-        two thirds of the stake (today as few as {quorum} of {stakes.length}).{' '}
+        Your funds can be stolen by {approvers} together with the owner, or with validators that
+        hold two thirds of the stake (today as few as {quorum} of {stakes.length}).{' '}
         {guardian
           ? `The guardian then has ${delay} to stop the theft.`
           : 'No guardian is appointed to stop such a theft.'}{' '}

@@ -26,7 +26,7 @@ export const depositJourney: (status: DepositStatus) => Journey = journeyOf<Depo
 )
 
 export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyOf<WithdrawalStatus>(
-  ['Sent', 'Posted to L1', 'Attested', 'Delay', 'Claimed'],
+  ['Sent', 'Posted', 'Attested', 'Delay', 'Claim'],
   {
     'waiting-for-block': [0, 'waiting', 'Pending'],
     reverted: [0, 'stuck', 'Failed'],

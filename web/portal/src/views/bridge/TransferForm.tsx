@@ -20,7 +20,9 @@ import type { Tokens } from './tokens.ts'
 
 const DIRECTIONS: Record<Direction, string> = { deposit: 'Deposit', withdrawal: 'Withdraw' }
 
-function Terms({ bridge, isDeposit }: { bridge?: BridgeState; isDeposit: boolean }): JSX.Element {
+type TermsProps = { bridge?: BridgeState; isDeposit: boolean; isEther: boolean }
+
+function Terms({ bridge, isDeposit, isEther }: TermsProps): JSX.Element {
   return isDeposit ? (
     <Facts>
       <Fact name="Bridge fee">{bridge ? `${amount(bridge.fee, ETHER)} plus gas` : '–'}</Fact>
@@ -31,7 +33,9 @@ function Terms({ bridge, isDeposit }: { bridge?: BridgeState; isDeposit: boolean
     <Facts>
       <Fact name="Cost">Gas now, and L1 gas to claim</Fact>
       <Fact name="Wait">{bridge ? `A batch, then ${duration(bridge.delay)}` : '–'}</Fact>
-      <Fact name="ETH limit left today">{bridge ? amount(bridge.leftToday, ETHER) : '–'}</Fact>
+      {isEther && (
+        <Fact name="Limit left today">{bridge ? amount(bridge.leftToday, ETHER) : '–'}</Fact>
+      )}
     </Facts>
   )
 }
@@ -129,7 +133,7 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
             onChange={setRecipient}
           />
         </details>
-        <Terms bridge={bridge} isDeposit={isDeposit} />
+        <Terms bridge={bridge} isDeposit={isDeposit} isEther={!selected} />
         <Submit busy={action.busy}>{DIRECTIONS[direction]}</Submit>
         <Outcome state={action.state} />
         <small>

@@ -38,7 +38,7 @@ export function StakeChart({ set }: { set: ValidatorSet }): JSX.Element {
       <p class="muted">
         {members.length > MAX_BARS && `These are the largest ${MAX_BARS} of ${members.length}. `}
         {set.faultTolerance > 0
-          ? `The chain keeps running without any ${plural(set.faultTolerance, 'validator')}.`
+          ? `The chain tolerates the failure of ${plural(set.faultTolerance, 'validator')}.`
           : 'The failure of one validator can stall the chain.'}
       </p>
       <Figures
