@@ -268,7 +268,7 @@ async fn spawn(
             EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
         })?;
     keep(wal.get_cell());
-    if let Some(height) = signer.earlier_height() {
+    if let Some(height) = signer.earlier().height() {
         let filter = ReplayFilter { wal, signer: address, height: height.into() };
         (wal, _) = Actor::spawn(None, filter, ()).await.map_err(start_error)?;
         keep(wal.get_cell());

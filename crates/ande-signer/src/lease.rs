@@ -1,7 +1,7 @@
 //! Decides which node the signer serves.
 //!
-//! The holder keeps the lease until its connection closes, it stops claiming, or it falls behind a
-//! standby. A node that returns does not take the lease back.
+//! The holder keeps the lease until its connection closes, it stops claiming, or it is stuck or
+//! behind a standby. A node that returns does not take the lease back from a healthy holder.
 
 use std::time::{Duration, Instant};
 
@@ -113,12 +113,12 @@ impl Holder {
         }
         let (_, since) = *self.target.get_or_insert((standby, now));
         (now - since > CATCH_UP_TIMEOUT && now - self.granted > START_TIME)
-            .then_some("the previous node is behind or cut off from the other validators")
+            .then_some("the previous node is behind, cut off or locked out")
     }
 }
 
 fn is_ahead(one: Position, other: Position) -> bool {
-    !one.is_isolated && (other.is_isolated || (one.era, one.next) > (other.era, other.next))
+    !one.is_stuck && (other.is_stuck || (one.era, one.next) > (other.era, other.next))
 }
 
 #[cfg(test)]
@@ -186,7 +186,7 @@ mod tests {
         assert_eq!(takeover(|_| at(0), chain), Some(5_200), "a new holder gets time to start");
         let cut_off = |ms| {
             let mut claim = at(1);
-            claim.position.is_isolated = ms >= 10_000;
+            claim.position.is_stuck = ms >= 10_000;
             claim
         };
         assert_eq!(takeover(cut_off, |_| at(1)), Some(12_600));

@@ -96,8 +96,9 @@ pub struct Position {
     pub era: Era,
     /// The height of the next block.
     pub next: Height,
-    /// Whether the node reaches none of the other validators.
-    pub is_isolated: bool,
+    /// Whether the node cannot help to decide that block: it reaches none of the other validators,
+    /// or it is locked on a block that another node of the validator has.
+    pub is_stuck: bool,
 }
 
 /// The signer's response to a [`Request`].

@@ -165,9 +165,15 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
         let following = process.stop.run_until_cancelled(stand_by(process, &chain, &signer));
         let Some(()) = following.await.transpose()? else { return Ok(()) };
         let (signer, view) = (signer.clone(), view.subscribe());
-        let is_isolated = move || view.borrow().is_validator && view.borrow().peers.is_empty();
+        let is_stuck = move || {
+            let view = view.borrow();
+            if view.is_locked_out {
+                world.count("locked out by the lock of another node");
+            }
+            view.is_validator && view.peers.is_empty() || view.is_locked_out
+        };
         spawn_service(process, async move {
-            signer.hold_lease(|| position(node, is_isolated())).await;
+            signer.hold_lease(|| position(node, is_stuck())).await;
         });
     }
     reconcile_wal(process, &signer).await?;
@@ -284,7 +290,7 @@ async fn stand_by(process: &Process, chain: &Chain, signer: &Signer) -> eyre::Re
     }
 }
 
-fn position(node: &Node, is_isolated: bool) -> Position {
+fn position(node: &Node, is_stuck: bool) -> Position {
     let store = node.store.lock();
-    Position { era: store.era_of(store.next()), next: store.next(), is_isolated }
+    Position { era: store.era_of(store.next()), next: store.next(), is_stuck }
 }

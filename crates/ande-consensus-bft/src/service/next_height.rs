@@ -73,6 +73,7 @@ impl Service {
             view.round_since = None;
             view.proposal = false;
             view.refusal = None;
+            view.is_locked_out = false;
             view.epoch = start.set.epoch;
             view.skip = start.skip_base;
             let proposer = start.proposer(Round(0));
@@ -156,7 +157,16 @@ impl Service {
         let skip = running.start.skip_of(round);
         let seen = running.proposed.iter().any(|(of, _)| *of == round);
         let wait = running.timeouts.proposer_wait(round);
+        let is_locked_out = self.shared.signer.earlier().is_locked_out(height);
+        if is_locked_out {
+            warn!(
+                height = height.0,
+                "this validator is locked on a block that only its previous node can propose \
+                 again; start that node, and the remote signer switches back to it"
+            );
+        }
         self.shared.view.send_modify(|view| {
+            view.is_locked_out = is_locked_out;
             view.height = height;
             view.round = round;
             view.round_since = Some(Instant::now());
@@ -254,6 +264,7 @@ async fn next_start(shared: &Shared, begin: &Begin) -> Result<StartHeight, Engin
                 }
                 view.round = Round(0);
                 view.refusal = None;
+                view.is_locked_out = false;
                 view.proposer = None;
                 view.is_proposer = false;
             });

@@ -8,10 +8,18 @@
 //! * After a precommit for a block in round `r`, the node prevotes for another block only if a
 //!   quorum has prevoted for that block in round `r` or later. Otherwise it prevotes nil. This is
 //!   Tendermint's lock (lines 23 and 29 of its algorithm).
+//!
+//! The locked block and its polka are only in the WAL of the node that precommitted. If no other
+//! validator has seen that polka, nobody proposes the block again, and a chain that needs this
+//! validator's vote stalls. The node then reports that it is [locked out](EarlierVotes::is_locked_out),
+//! so that the signer goes back to the other node.
 
 use std::{
     collections::{HashMap, VecDeque},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    },
 };
 
 use alloy_primitives::{Address, B256};
@@ -20,6 +28,8 @@ use parking_lot::Mutex;
 
 /// Number of prevotes that are remembered of each validator.
 const PREVOTES_PER_VALIDATOR: usize = 64;
+/// Number of prevotes in a row that the lock must turn into nil before the node is locked out.
+const LOCKED_OUT_ROUNDS: u32 = 2;
 
 /// The key's votes of one height, with the prevotes that can release their lock.
 #[derive(Clone, Debug, Default)]
@@ -31,13 +41,15 @@ struct Inner {
     /// The latest precommit for a block.
     lock: Option<Vote>,
     prevotes: Mutex<HashMap<Address, VecDeque<(Round, B256)>>>,
+    /// Number of prevotes in a row that the lock has turned into nil.
+    blocked: AtomicU32,
 }
 
 impl EarlierVotes {
     pub(crate) fn new(votes: Vec<Vote>) -> Self {
         let locks = votes.iter().filter(|it| it.kind == VoteKind::Precommit && !is_nil(it));
         let lock = locks.max_by_key(|vote| vote.round).copied();
-        Self(Arc::new(Inner { votes, lock, prevotes: Mutex::default() }))
+        Self(Arc::new(Inner { votes, lock, ..Inner::default() }))
     }
 
     /// The height of the votes, if there are any.
@@ -65,9 +77,21 @@ impl EarlierVotes {
             return cast.block_hash;
         }
         match self.conflicting_lock(wanted) {
-            Some(lock) if !self.has_polka(wanted, lock.round, set) => B256::ZERO,
-            _ => wanted.block_hash,
+            Some(lock) if !self.has_polka(wanted, lock.round, set) => {
+                self.0.blocked.fetch_add(1, Ordering::Relaxed);
+                B256::ZERO
+            }
+            _ if is_nil(wanted) => B256::ZERO,
+            _ => {
+                self.0.blocked.store(0, Ordering::Relaxed);
+                wanted.block_hash
+            }
         }
+    }
+
+    /// Whether the lock keeps this node from voting for the blocks of `height`.
+    pub(crate) fn is_locked_out(&self, height: Height) -> bool {
+        self.height() == Some(height) && self.0.blocked.load(Ordering::Relaxed) >= LOCKED_OUT_ROUNDS
     }
 
     /// Returns the lock, if `vote` is a prevote for another block in the lock's round or later.
@@ -133,6 +157,18 @@ mod tests {
         assert_eq!(chosen(&earlier, vote(1, Precommit, NIL)), LOCKED);
         assert_eq!(chosen(&earlier, Vote { height: Height(8), ..vote(1, Prevote, OTHER) }), OTHER);
         assert_eq!(chosen(&earlier, Vote { era: Era(1), ..vote(3, Prevote, OTHER) }), OTHER);
+    }
+
+    #[test]
+    fn two_blocked_prevotes_in_a_row_lock_the_node_out() {
+        let earlier = locked_in_round_1();
+        let is_locked_out_after = |round, block| {
+            chosen(&earlier, vote(round, Prevote, block));
+            earlier.is_locked_out(Height(7))
+        };
+        assert!(!is_locked_out_after(3, OTHER) && !is_locked_out_after(4, NIL));
+        assert!(is_locked_out_after(5, OTHER) && !earlier.is_locked_out(Height(8)));
+        assert!(!is_locked_out_after(6, LOCKED));
     }
 
     #[test]

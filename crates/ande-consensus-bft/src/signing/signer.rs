@@ -51,9 +51,9 @@ impl EngineSigner {
         Self { earlier, ..self }
     }
 
-    /// The height at which the signer has recorded votes that another node may have cast.
-    pub(crate) fn earlier_height(&self) -> Option<Height> {
-        self.earlier.height()
+    /// The votes that another node may have cast with this key.
+    pub(crate) const fn earlier(&self) -> &EarlierVotes {
+        &self.earlier
     }
 
     /// Whether this node can sign now. A node that has lost its remote signer cannot.

@@ -97,6 +97,6 @@ impl Standby {
 fn position(store: &Store, view: &View, others: &[PeerTarget]) -> Position {
     let next = store.latest().next();
     let has_no_peers = view.is_validator && view.peers.is_empty() && !others.is_empty();
-    let is_isolated = has_no_peers || view.phase == EnginePhase::CutOff;
-    Position { era: store.era_of(next), next, is_isolated }
+    let is_stuck = has_no_peers || view.phase == EnginePhase::CutOff || view.is_locked_out;
+    Position { era: store.era_of(next), next, is_stuck }
 }
