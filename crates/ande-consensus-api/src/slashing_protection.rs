@@ -50,8 +50,12 @@ impl std::fmt::Display for HighWater {
 pub struct VoteHistory {
     /// The highest vote or proposal.
     pub high_water: Option<HighWater>,
-    /// The height and signature of the highest prevote or precommit.
+    /// The height and signature of the highest prevote or precommit, which the consensus WAL must
+    /// have. None if `keeps_lock` is set: another node may have cast that vote.
     pub last_vote: Option<(Height, Signature)>,
+    /// Whether the records name the block of each vote of the highest height. The validator then
+    /// keeps its Tendermint lock without the WAL.
+    pub keeps_lock: bool,
 }
 
 /// A signer whose records the node can read and extend, in this process or in a remote signer.

@@ -51,9 +51,9 @@ pub struct View {
     pub refusal: Option<String>,
     /// Heights since the start of the process at which it refused a block.
     pub refusals: u64,
-    /// Whether a lock that another node took with this validator's key keeps blocking this node's
-    /// votes. Only that other node can propose the locked block again.
-    pub is_locked_out: bool,
+    /// Whether another node has voted with this validator's key at that height, and this node cannot
+    /// continue from those votes: it is in an earlier round, or their lock blocks its prevotes.
+    pub needs_previous_node: bool,
     /// Epoch of that height.
     pub epoch: Epoch,
     /// Skip count of that round.

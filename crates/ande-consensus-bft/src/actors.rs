@@ -305,7 +305,7 @@ async fn spawn(
         params,
         consensus_config,
         Box::new(verifier),
-        Some(Box::new(LoggedSigner { signer, log: wal.clone() })),
+        Some(Box::new(LoggedSigner::new(signer, wal.clone()))),
         network.clone(),
         host.clone(),
         wal,

@@ -113,7 +113,7 @@ impl Holder {
         }
         let (_, since) = *self.target.get_or_insert((standby, now));
         (now - since > CATCH_UP_TIMEOUT && now - self.granted > START_TIME)
-            .then_some("the previous node is behind, cut off or locked out")
+            .then_some("the previous node is behind, cut off or unable to vote")
     }
 }
 

@@ -97,7 +97,7 @@ pub struct Position {
     /// The height of the next block.
     pub next: Height,
     /// Whether the node cannot help to decide that block: it reaches none of the other validators,
-    /// or it is locked on a block that another node of the validator has.
+    /// or it cannot continue from the votes of the validator's previous node.
     pub is_stuck: bool,
 }
 

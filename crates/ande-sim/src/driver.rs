@@ -124,8 +124,8 @@ async fn inject(world: &'static World, fault: &Fault) {
             Kind::Crash { moment, is_power_loss } => {
                 *node.crash.lock() = Some(Crash { moment, is_power_loss, until });
             }
-            Kind::Restart => {
-                node.stay_down(until);
+            Kind::Restart | Kind::Silence => {
+                node.stay_down(if matches!(fault.kind, Kind::Silence) { u64::MAX } else { until });
                 node.process().inspect(|process| process.stop.cancel());
             }
             Kind::Flood => drop(tokio::spawn(world.network.flood(world, node.index, until))),

@@ -79,6 +79,8 @@ pub(crate) enum Kind {
     Flood,
     /// The Byzantine nodes propose blocks that claim to be from other rounds.
     FalseRounds,
+    /// The Byzantine nodes stop and never return, so that the quorum may need every honest vote.
+    Silence,
     /// The node cannot reach its remote signer.
     SignerOutage,
     /// The nodes cannot reach L1.
@@ -115,6 +117,7 @@ impl Fault {
             Kind::Loss(_) => "fault: loss",
             Kind::BlockLoss => "fault: loss of blocks",
             Kind::FalseRounds => "fault: false rounds",
+            Kind::Silence => "fault: permanent silence",
             Kind::Partition { .. } => "fault: partition",
             Kind::Skew(_) => "fault: clock skew",
             Kind::Crash { is_power_loss: true, .. } => "fault: power loss",
@@ -141,6 +144,7 @@ impl fmt::Display for Fault {
             Kind::Loss(percent) => write!(f, "{percent}% of the messages to {nodes} are lost"),
             Kind::BlockLoss => write!(f, "blocks do not reach {nodes}"),
             Kind::FalseRounds => write!(f, "{nodes} propose blocks of other rounds"),
+            Kind::Silence => return write!(f, "{nodes} stop permanently"),
             Kind::Partition { is_silent: true } => write!(f, "silent partition of {nodes}"),
             Kind::Partition { .. } => write!(f, "partition of {nodes}"),
             Kind::Skew(ms) => write!(f, "the clock of {nodes} is off by {ms:+} ms"),

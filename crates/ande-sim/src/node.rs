@@ -167,10 +167,10 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
         let (signer, view) = (signer.clone(), view.subscribe());
         let is_stuck = move || {
             let view = view.borrow();
-            if view.is_locked_out {
-                world.count("locked out by the lock of another node");
+            if view.needs_previous_node {
+                world.count("standby needs the previous node");
             }
-            view.is_validator && view.peers.is_empty() || view.is_locked_out
+            view.is_validator && view.peers.is_empty() || view.needs_previous_node
         };
         spawn_service(process, async move {
             signer.hold_lease(|| position(node, is_stuck())).await;

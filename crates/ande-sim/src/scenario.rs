@@ -49,10 +49,10 @@ impl Scenario {
     pub fn of(seed: u64) -> Self {
         let random = &mut Random(seed);
         let size = random.pick(&SIZES);
-        // A majority quorum tolerates neither a Byzantine key nor a forgotten lock.
+        // A majority quorum tolerates no Byzantine key.
         let is_majority = random.percent(15);
         let twin = (!is_majority && random.percent(40)).then(|| random.index(size));
-        let signers = if is_majority { 0 } else { random.pick(&[0, 0, 0, 1, 2, MAX_SIGNERS]) };
+        let signers = random.pick(&[0, 0, 0, 1, 2, MAX_SIGNERS]);
         let remote = (0..signers).map(|_| random.index(size)).filter(|key| Some(*key) != twin);
         let remote: Group = remote.collect();
         let mode =
@@ -78,6 +78,10 @@ impl Scenario {
         if let Some(key) = twin.filter(|_| random.percent(50)) {
             let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::FalseRounds);
             faults.push(Fault { id: 0, at: STARTS.start, duration: STARTS.end, nodes, kind });
+        }
+        if let Some(key) = twin.filter(|_| random.percent(40)) {
+            let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::Silence);
+            faults.push(Fault { id: 0, at: random.within(STARTS), duration: 0, nodes, kind });
         }
         faults.sort_by_key(|fault| fault.at);
         scenario.faults = (0..).zip(faults).map(|(id, fault)| Fault { id, ..fault }).collect();

@@ -50,6 +50,11 @@ impl VoteRecord {
         let VoteContent { epoch, block_hash } = self.content?;
         Some(Vote { era, epoch, height, round, kind, block_hash })
     }
+
+    fn is_lock(&self) -> bool {
+        self.slot.kind == VoteKind::Precommit
+            && self.content.is_some_and(|content| !content.block_hash.is_zero())
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
@@ -153,9 +158,13 @@ impl Rules {
 
     pub(crate) fn history(&self) -> VoteHistory {
         let last = self.votes.values().rfind(|record| record.slot.kind != VoteKind::Proposal);
+        let keeps_lock =
+            !self.votes.is_empty() && self.votes.values().all(|record| record.content.is_some());
+        let last = last.filter(|_| !keeps_lock);
         VoteHistory {
             high_water: self.high_water(),
             last_vote: last.map(|record| (record.slot.height, record.signed.signature)),
+            keeps_lock,
         }
     }
 
@@ -239,8 +248,12 @@ impl Rules {
             self.votes.clear();
         }
         self.votes.insert(slot, *record);
-        while self.votes.len() > MAX_VOTES {
-            self.votes.pop_first();
+        if self.votes.len() > MAX_VOTES {
+            // A standby needs the lock, however many rounds ago it was taken.
+            let lock = self.votes.values().rfind(|it| it.is_lock()).map(|it| it.slot);
+            if let Some(oldest) = self.votes.keys().copied().find(|slot| Some(*slot) != lock) {
+                self.votes.remove(&oldest);
+            }
         }
     }
 

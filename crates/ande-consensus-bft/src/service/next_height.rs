@@ -73,7 +73,7 @@ impl Service {
             view.round_since = None;
             view.proposal = false;
             view.refusal = None;
-            view.is_locked_out = false;
+            view.needs_previous_node = false;
             view.epoch = start.set.epoch;
             view.skip = start.skip_base;
             let proposer = start.proposer(Round(0));
@@ -157,16 +157,18 @@ impl Service {
         let skip = running.start.skip_of(round);
         let seen = running.proposed.iter().any(|(of, _)| *of == round);
         let wait = running.timeouts.proposer_wait(round);
-        let is_locked_out = self.shared.signer.earlier().is_locked_out(height);
-        if is_locked_out {
+        let needs_previous_node =
+            self.shared.signer.earlier().needs_previous_node(running.start.set.era, height, round);
+        if needs_previous_node {
             warn!(
                 height = height.0,
-                "this validator is locked on a block that only its previous node can propose \
-                 again; start that node, and the remote signer switches back to it"
+                round = round.0,
+                "this node cannot yet continue from the votes of the validator's previous node; if \
+                 the chain stalls, start that node, and the remote signer switches back to it"
             );
         }
         self.shared.view.send_modify(|view| {
-            view.is_locked_out = is_locked_out;
+            view.needs_previous_node = needs_previous_node;
             view.height = height;
             view.round = round;
             view.round_since = Some(Instant::now());
@@ -264,7 +266,7 @@ async fn next_start(shared: &Shared, begin: &Begin) -> Result<StartHeight, Engin
                 }
                 view.round = Round(0);
                 view.refusal = None;
-                view.is_locked_out = false;
+                view.needs_previous_node = false;
                 view.proposer = None;
                 view.is_proposer = false;
             });

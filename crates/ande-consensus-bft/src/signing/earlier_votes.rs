@@ -9,10 +9,10 @@
 //!   quorum has prevoted for that block in round `r` or later. Otherwise it prevotes nil. This is
 //!   Tendermint's lock (lines 23 and 29 of its algorithm).
 //!
-//! The locked block and its polka are only in the WAL of the node that precommitted. If no other
-//! validator has seen that polka, nobody proposes the block again, and a chain that needs this
-//! validator's vote stalls. The node then reports that it is [locked out](EarlierVotes::is_locked_out),
-//! so that the signer goes back to the other node.
+//! Only the WAL of the previous node has the locked block, its polka, and the votes that justified
+//! the key's highest round. If no other validator can supply them, a chain that needs this validator's
+//! vote stalls. The node then reports that it [needs the previous node](EarlierVotes::needs_previous_node),
+//! and the signer switches back once that node runs again.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -23,13 +23,13 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256};
-use ande_primitives::{EpochSet, Height, Round, Vote, VoteKind};
+use ande_primitives::{EpochSet, Era, Height, Round, Vote, VoteKind};
 use parking_lot::Mutex;
 
 /// Number of prevotes that are remembered of each validator.
 const PREVOTES_PER_VALIDATOR: usize = 64;
-/// Number of prevotes in a row that the lock must turn into nil before the node is locked out.
-const LOCKED_OUT_ROUNDS: u32 = 2;
+/// Number of prevotes in a row that the lock must turn into nil before the node gives up.
+const BLOCKED_ROUNDS: u32 = 2;
 
 /// The key's votes of one height, with the prevotes that can release their lock.
 #[derive(Clone, Debug, Default)]
@@ -89,9 +89,12 @@ impl EarlierVotes {
         }
     }
 
-    /// Whether the lock keeps this node from voting for the blocks of `height`.
-    pub(crate) fn is_locked_out(&self, height: Height) -> bool {
-        self.height() == Some(height) && self.0.blocked.load(Ordering::Relaxed) >= LOCKED_OUT_ROUNDS
+    /// Whether a node in `round` of that era and height cannot continue from the votes.
+    pub(crate) fn needs_previous_node(&self, era: Era, height: Height, round: Round) -> bool {
+        let is_blocked = self.0.blocked.load(Ordering::Relaxed) >= BLOCKED_ROUNDS;
+        self.0.votes.last().is_some_and(|last| {
+            (last.era, last.height) == (era, height) && (round < last.round || is_blocked)
+        })
     }
 
     /// Returns the lock, if `vote` is a prevote for another block in the lock's round or later.
@@ -125,7 +128,7 @@ fn is_nil(vote: &Vote) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use ande_primitives::{Epoch, Era, Height, VoteKind::*};
+    use ande_primitives::{Epoch, VoteKind::*};
 
     use super::*;
     use crate::test_support::{key, set};
@@ -160,15 +163,25 @@ mod tests {
     }
 
     #[test]
-    fn two_blocked_prevotes_in_a_row_lock_the_node_out() {
+    fn an_earlier_round_needs_the_previous_node() {
         let earlier = locked_in_round_1();
-        let is_locked_out_after = |round, block| {
-            chosen(&earlier, vote(round, Prevote, block));
-            earlier.is_locked_out(Height(7))
+        let needs = |era, height, round| {
+            earlier.needs_previous_node(Era(era), Height(height), Round(round))
         };
-        assert!(!is_locked_out_after(3, OTHER) && !is_locked_out_after(4, NIL));
-        assert!(is_locked_out_after(5, OTHER) && !earlier.is_locked_out(Height(8)));
-        assert!(!is_locked_out_after(6, LOCKED));
+        assert!(needs(0, 7, 1));
+        assert!(!needs(0, 7, 2) && !needs(0, 8, 0) && !needs(1, 7, 0));
+    }
+
+    #[test]
+    fn two_blocked_prevotes_in_a_row_need_the_previous_node() {
+        let earlier = locked_in_round_1();
+        let needs_after = |round, block| {
+            chosen(&earlier, vote(round, Prevote, block));
+            earlier.needs_previous_node(Era(0), Height(7), Round(round))
+        };
+        assert!(!needs_after(3, OTHER) && !needs_after(4, NIL));
+        assert!(needs_after(5, OTHER));
+        assert!(!needs_after(6, LOCKED));
     }
 
     #[test]

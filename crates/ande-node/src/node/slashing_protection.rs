@@ -48,14 +48,15 @@ pub(super) async fn reconcile_wal(
 /// A two-thirds quorum tolerates some nodes that forget their lock. A majority quorum tolerates
 /// none, because two different blocks could be certified. So the height is closed only under a
 /// majority quorum. If the validator set of that height is unknown, the set of the next height
-/// (`next`) decides. Votes of an ended era do not count.
+/// (`next`) decides. Votes of an ended era do not count, nor do those of a remote signer, whose
+/// records keep the lock.
 pub(super) async fn close_forgotten_height(
     signer: &dyn SlashingProtection,
     store: &Store,
     next: impl Future<Output = Result<Option<Arc<EpochSet>>, NodeError>>,
 ) -> Result<(), NodeError> {
-    let counts = |high: &HighWater| high.era >= store.era_of(high.height);
     let history = signer.history().await.map_err(NodeError::Sign)?;
+    let counts = |high: &HighWater| !history.keeps_lock && high.era >= store.era_of(high.height);
     let Some(high) = history.high_water.filter(counts) else { return Ok(()) };
     let set = match store.set_at(high.height).await? {
         Some(set) => Some(set),
@@ -265,6 +266,20 @@ mod tests {
         let start = EraStart { era: Era(1), first: Height(7), forced_up_to: 0, l1_block: 1 };
         store.put_eras(&[start]).await.unwrap();
         close().await.unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_signer_that_keeps_the_lock_votes_on_under_a_majority() {
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        store.put_set(&EpochSet { quorum: QuorumFraction::MAJORITY, ..set() }).await.unwrap();
+        let key = ValidatorKey::from_bytes(&[1; 32]).unwrap();
+        let signer = GuardedSigner::open(key, domain(), &dir.path().join("guard")).unwrap();
+        let signer = signer.recording_whole_votes();
+        signer.sign_vote(&vote(7, 0)).await.unwrap();
+        assert_eq!(signer.history().await.unwrap().last_vote, None);
+        close_forgotten_height(&signer, &store, async { Ok(None) }).await.unwrap();
+        signer.sign_vote(&vote(7, 1)).await.unwrap();
     }
 
     /// Each case has the validator set of the voted height, that of the next height, and whether

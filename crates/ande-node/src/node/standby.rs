@@ -97,6 +97,6 @@ impl Standby {
 fn position(store: &Store, view: &View, others: &[PeerTarget]) -> Position {
     let next = store.latest().next();
     let has_no_peers = view.is_validator && view.peers.is_empty() && !others.is_empty();
-    let is_stuck = has_no_peers || view.phase == EnginePhase::CutOff || view.is_locked_out;
+    let is_stuck = has_no_peers || view.phase == EnginePhase::CutOff || view.needs_previous_node;
     Position { era: store.era_of(next), next, is_stuck }
 }

@@ -183,9 +183,24 @@ async fn whole_votes_survive_a_restart_and_stay_out_of_a_nodes_file() {
 
     let node = open(&dir.path().join("node"));
     node.import(&signer.export()).await.unwrap();
-    assert_eq!(node.history().await.unwrap(), signer.history().await.unwrap());
+    let (exported, imported) = (signer.history().await.unwrap(), node.history().await.unwrap());
+    assert_eq!(imported.high_water, exported.high_water);
+    assert!(exported.keeps_lock && !imported.keeps_lock && imported.last_vote.is_some());
     node.sign_vote(&vote(6, 1, VoteKind::Prevote, hash(1))).await.unwrap();
     assert_eq!(node.earlier_votes().await.unwrap(), []);
+}
+
+#[tokio::test]
+async fn the_lock_outlasts_the_limit_on_recorded_votes() {
+    let dir = tempfile::tempdir().unwrap();
+    let signer = open(&dir.path().join("signer")).recording_whole_votes();
+    let lock = vote(6, 0, VoteKind::Precommit, hash(1));
+    signer.sign_vote(&lock).await.unwrap();
+    for round in 1..300 {
+        signer.sign_vote(&vote(6, round, VoteKind::Precommit, hash(0))).await.unwrap();
+    }
+    let votes = signer.earlier_votes().await.unwrap();
+    assert_eq!((votes[0], votes.len()), (lock, 256));
 }
 
 #[tokio::test]
