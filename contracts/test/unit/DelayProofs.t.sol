@@ -220,7 +220,7 @@ contract DelayProofsTest is SponsorFixture {
         bytes[] memory nodes = proof.accountProof;
         bytes[4] memory parts = [proof.header, proof.execution, proof.votes[0], nodes[position % nodes.length]];
         bytes memory changed = parts[part % 4];
-        changed[(position >> 3) % changed.length] ^= bytes1(uint8(1 << (position & 7)));
+        changed[(position >> 3) % changed.length] ^= bytes1(uint8(2 ** (position & 7)));
         VM.expectRevert();
         sponsor.verify(proof);
     }

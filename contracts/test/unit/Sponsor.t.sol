@@ -23,6 +23,7 @@ contract ReenteringCaller {
     }
 
     receive() external payable {
+        // forge-lint: disable-next-line(unchecked-call)
         (, secondResult) = msg.sender.call{value: msg.value}(_input);
     }
 }

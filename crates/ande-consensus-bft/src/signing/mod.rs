@@ -244,7 +244,9 @@ mod tests {
             message: Self::Msg,
             (): &mut (),
         ) -> Result<(), ActorProcessingErr> {
-            let WalMsg::Flush(reply) = message else { return Err("not expected".into()) };
+            let (WalMsg::Flush(reply) | WalMsg::Append(_, _, reply)) = message else {
+                return Err("not expected".into());
+            };
             let written = self.0.then_some(()).ok_or_else(|| std::io::Error::other("full").into());
             Ok(reply.send(written).map_err(|_| "nobody waits")?)
         }
@@ -256,7 +258,7 @@ mod tests {
         // The guard would refuse the second block if it had seen the first.
         for (is_written, hash) in [(false, 1), (true, 2)] {
             let (log, _) = Actor::spawn(None, Log(is_written), ()).await.unwrap();
-            let logged = LoggedSigner { signer: signer.clone(), log };
+            let logged = LoggedSigner::new(signer.clone(), log);
             let signed = logged.sign_vote(vote(VoteType::Prevote, hash)).await.unwrap();
             assert_eq!(signed.signature.is_withheld(), !is_written);
             assert_eq!(reports.try_recv().is_ok(), !is_written);
