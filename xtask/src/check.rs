@@ -27,6 +27,7 @@ pub(crate) fn run() -> Result<()> {
     let start = Instant::now();
     setup::checks()?;
     setup::dashboards()?;
+    setup::model()?;
     let skipped = kubernetes::prepare()?;
     step("format (Rust)", cargo().args(["fmt", "--all", "--check"]))?;
     step("format (contracts)", forge().args(["fmt", "--check"]))?;
@@ -59,8 +60,6 @@ pub(crate) fn run() -> Result<()> {
                 &mut generate::command(&["contracts", "--check"]),
             )?;
             step_beside("build the contracts", forge().args(["build", "--sizes"]))?;
-            model::simulate(&[])?;
-            model::replay_on_contracts()?;
             // Otherwise three tests of the documents compile them, at the same time and beside clusters.
             step_beside(
                 "build the contracts from their own directory",
@@ -77,12 +76,13 @@ pub(crate) fn run() -> Result<()> {
             build()
         },
     )?;
-    // Cluster tests are mostly idle but sensitive to delays, so the contract tests run at low priority.
+    // Cluster tests are mostly idle but sensitive to delays, so the contracts and the models are tested at low priority.
     both(
         || {
             let mut test = forge();
             test.args(["test", "--fuzz-seed", FUZZ_SEED]);
-            step_beside("test the contracts", &mut patient(&test))
+            step_beside("test the contracts", &mut patient(&test))?;
+            model::check_beside()
         },
         || {
             testnet::check()?;

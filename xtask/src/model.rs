@@ -10,8 +10,11 @@ use eyre::Result;
 use crate::{
     check::{FEATURES, PRODUCT},
     setup,
-    steps::{cargo, forge, root, step},
+    steps::{cargo, forge, patient, root, step, step_beside},
 };
+
+const SIMULATE: &str = "simulate the Quint models";
+const REPLAY: &str = "replay the model's traces (contracts)";
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct Options {
@@ -28,30 +31,37 @@ pub(crate) struct Options {
 
 pub(crate) fn run(options: &Options) -> Result<()> {
     setup::contracts()?;
-    if options.quick {
-        simulate(&[])?;
-    } else {
+    setup::model()?;
+    let mut simulation = simulation();
+    if !options.quick {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs();
         let (seed, scale) = (options.seed.unwrap_or(now).to_string(), options.scale.to_string());
         println!("==> repeat this run with: cargo xtask model --seed {seed} --scale {scale}");
-        simulate(&["--seed", &seed, "--scale", &scale])?;
+        simulation.args(["--seed", &seed, "--scale", &scale]);
     }
-    replay_on_contracts()?;
+    step(SIMULATE, &mut simulation)?;
+    step(REPLAY, &mut replay_on_contracts())?;
     let mut test = cargo();
     test.args(["test", "--locked"]).args(PRODUCT).args(FEATURES).args(["--lib", "--test", "it"]);
     step("replay the model's traces (Rust)", test.args(["--", "--quiet", "the_model_does"]))
 }
 
+/// Runs the models and their replay on the contracts at low priority. The Rust replays are tests.
+pub(crate) fn check_beside() -> Result<()> {
+    step_beside(SIMULATE, &mut patient(&simulation()))?;
+    step_beside(REPLAY, &mut patient(&replay_on_contracts()))
+}
+
 /// Checks the models' types and invariants, and writes the traces that the replays read.
-pub(crate) fn simulate(args: &[&str]) -> Result<()> {
-    setup::model()?;
+fn simulation() -> Command {
     let mut node = Command::new("node");
-    step("simulate the Quint models", node.arg("model/check.mjs").args(args).current_dir(root()))
+    node.arg("model/check.mjs").current_dir(root());
+    node
 }
 
 /// Only the profile `model` runs this test, so that `forge test` works without traces.
-pub(crate) fn replay_on_contracts() -> Result<()> {
+fn replay_on_contracts() -> Command {
     let mut test = forge();
     test.args(["test", "--match-path", "contracts/test/model/*"]).env("FOUNDRY_PROFILE", "model");
-    step("replay the model's traces (contracts)", &mut test)
+    test
 }

@@ -12,7 +12,7 @@ use crate::{
 
 /// The cluster tests that inject many faults in a row. The checks leave them out, and run the
 /// shorter test of the same feature that stands beside each.
-pub(crate) const CAMPAIGNS: [&str; 8] = [
+pub(crate) const CAMPAIGNS: [&str; 10] = [
     // bridge::documented
     "bridge::history::",
     // monitoring::machines, and promtool's test of every alert
@@ -28,6 +28,10 @@ pub(crate) const CAMPAIGNS: [&str; 8] = [
     "signers::standby::two_hundred_random_faults",
     // membership::downtime::validator_that_is_down
     "membership::downtime::outages_of_the_whole_network",
+    // the simulator, and outage::a_backlog
+    "outage::blocks_go_on_without_the_settlement_chain",
+    // the simulator, and the engine's byzantine_peers
+    "flood::a_flooding_peer_is_banned_and_the_chain_goes_on",
 ];
 
 #[derive(Debug, clap::Args)]

@@ -135,7 +135,7 @@ enum Command {
     },
     /// Deposit and withdraw ether through the bridge
     Bridge(BridgeArgs),
-    /// Show the status of a transaction, prove its delay, or force its inclusion
+    /// Show a transaction's status, prove its delay, or force it
     Tx(TxArgs),
     /// Show or validate a node's effective configuration
     #[command(subcommand)]

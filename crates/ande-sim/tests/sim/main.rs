@@ -12,7 +12,7 @@ use serde_json::Value;
 
 /// Faults and branches that the fixed seeds must reach. Without this list, a change could make the
 /// runs harmless and leave them passing.
-const REACHED: [&str; 38] = [
+const REACHED: [&str; 40] = [
     "fault: L1 outage",
     "fault: L1 reorg",
     "fault: clock skew",
@@ -23,6 +23,7 @@ const REACHED: [&str; 38] = [
     "fault: loss",
     "fault: loss of blocks",
     "fault: partition",
+    "fault: permanent silence",
     "fault: power loss",
     "fault: reordering",
     "fault: restart",
@@ -49,6 +50,7 @@ const REACHED: [&str; 38] = [
     "round change",
     "signer failover",
     "signer lease taken in the middle of a height",
+    "standby needs the previous node",
     "torn WAL repaired",
     "twins equivocate",
 ];
@@ -74,6 +76,21 @@ fn fixed_seeds_keep_the_invariants_and_reach_the_rare_branches() {
     let missing = Vec::from_iter(REACHED.iter().filter(|name| report["counters"][name].is_null()));
     assert!(missing.is_empty(), "no seed reached {missing:?}");
     assert!((4..=10).all(|size| report["validators"][size.to_string()].is_u64()));
+}
+
+/// Each seed fails with the named patch, which takes the fix of its bug out.
+#[test]
+fn the_seeds_of_fixed_bugs_pass() {
+    for (seed, patch, branch) in [
+        (123, "zero-wal-header-kept", "torn WAL repaired"),
+        (281, "failover-votes-replayed", "signer lease taken in the middle of a height"),
+        (685, "blocked-standby-keeps-signer", "standby needs the previous node"),
+        (7_222, "replayed-vote-not-written", "WAL replay"),
+        (9_788, "lagging-standby-keeps-signer", "standby needs the previous node"),
+    ] {
+        let report = passing(&format!("--seed {seed}"));
+        assert!(report["counters"][branch].is_object(), "find a new seed with run.sh {patch}");
+    }
 }
 
 #[test]

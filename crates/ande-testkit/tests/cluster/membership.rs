@@ -1,4 +1,4 @@
-//! Who votes: a newcomer, one who leaves, one who is down, and one without whom nothing goes.
+//! Who votes: a newcomer, one who leaves, and one who is down.
 
 mod coalition;
 mod downtime;
@@ -123,49 +123,6 @@ async fn fifth_validator_registers_with_cast_and_votes_from_the_epoch_the_contra
             ensure!(now[..pids.len()] == pids[..], "a node was restarted");
             cluster.wait_in_sync(Duration::from_secs(20)).await?;
             cluster.check_invariants(&[]).await.map(|_| ())
-        })
-        .await
-}
-
-#[tokio::test]
-async fn chain_halts_without_a_third_of_the_weight_and_resumes_with_it() -> Result<()> {
-    // 2000 of 5000: more than a third.
-    let plan = Plan { stakes: vec![2000, 1000, 1000, 1000], ..Plan::default() };
-    TestCluster::start(plan)
-        .await?
-        .observed(async |cluster| {
-            let load = cluster.load(20).await?;
-            cluster.stop(0).await?;
-            // Whatever was in flight is decided within a block time or two.
-            let before =
-                wait_until("the height stands still", Duration::from_secs(15), async || {
-                    let height = cluster.height().await;
-                    tokio::time::sleep(Duration::from_millis(1500)).await;
-                    Ok((cluster.height().await == height).then_some(height))
-                })
-                .await?;
-            let watch = cluster.watch_height()?;
-            tokio::time::sleep(Duration::from_secs(4)).await;
-            ensure!(
-                watch.height() == before,
-                "blocks without a quorum: {} after {before}",
-                watch.height()
-            );
-            cluster.say(&format!("validator with 2000 of 5000 stopped: halted at height {before}"));
-            let start = std::time::Instant::now();
-            cluster.restart(0)?;
-            cluster.wait_height(1, before + 1, Duration::from_secs(20)).await?;
-            cluster.say(&format!("resumed {:.1} s after its start", start.elapsed().as_secs_f64()));
-            ensure!(
-                start.elapsed() < Duration::from_secs(15),
-                "resumed only after {:?}",
-                start.elapsed()
-            );
-            cluster.wait_height(1, before + 10, Duration::from_secs(20)).await?;
-            let report = load.finish().await?;
-            let top = cluster.wait_in_sync(Duration::from_secs(20)).await?;
-            cluster.wait_batched(top, Duration::from_secs(30)).await?;
-            cluster.check_invariants(&report.acknowledged).await.map(|_| ())
         })
         .await
 }

@@ -9,7 +9,7 @@ use std::{
 use ande_devnet::{Launch, Load, LoadPlan, OnOrphan, Process, Rpc, in_path, wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
+use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
 
 use super::{
     LIMIT, PAGE, Signer, add_poster, ande, free_address,
@@ -43,26 +43,28 @@ enum Fault {
     CutPeers,
 }
 
+/// The simulator covers failovers at every step of a height.
 #[tokio::test]
-async fn a_standby_finishes_the_height_after_each_kind_of_fault() -> Result<()> {
-    campaign(PAIR_IS_NEEDED, None).await
-}
-
-#[tokio::test]
-async fn a_standby_replaces_a_node_that_the_chain_has_left_behind() -> Result<()> {
-    let plan = [(Victim::Active, Fault::CutPeers), (Victim::Standby, Fault::CutPeers)];
+async fn a_standby_replaces_a_node_that_is_killed_frozen_or_cut_off() -> Result<()> {
+    let plan = [
+        (Victim::Active, Fault::Kill),
+        (Victim::Active, Fault::Freeze),
+        (Victim::Signer, Fault::Kill),
+        (Victim::Active, Fault::CutPeers),
+        (Victim::Standby, Fault::CutPeers),
+    ];
     start(EQUAL).await?.observed(async |cluster| run(cluster, &plan).await).await
 }
 
 /// `cargo xtask soak` runs this.
 #[tokio::test]
 async fn two_hundred_random_faults() -> Result<()> {
-    campaign(PAIR_IS_NEEDED, Some(100)).await?;
-    campaign(EQUAL, Some(100)).await
+    campaign(PAIR_IS_NEEDED, 100).await?;
+    campaign(EQUAL, 100).await
 }
 
-/// Runs `count` random faults, or every kind once.
-async fn campaign(stakes: [u64; 4], count: Option<usize>) -> Result<()> {
+/// Runs `count` random faults.
+async fn campaign(stakes: [u64; 4], count: usize) -> Result<()> {
     let faults = [Fault::Kill, Fault::Freeze, Fault::CutSigner, Fault::CutPeers];
     let victims = [Victim::Active, Victim::Standby, Victim::Signer];
     let mut kinds: Vec<_> =
@@ -73,11 +75,7 @@ async fn campaign(stakes: [u64; 4], count: Option<usize>) -> Result<()> {
         *fault != Fault::CutPeers || (*victim != Victim::Signer && stakes == EQUAL)
     });
     let mut random = random()?;
-    kinds.shuffle(&mut random);
-    let plan = match count {
-        Some(count) => (0..count).map(|_| kinds[random.random_range(..kinds.len())]).collect(),
-        None => kinds,
-    };
+    let plan = Vec::from_iter((0..count).map(|_| kinds[random.random_range(..kinds.len())]));
     start(stakes).await?.observed(async |cluster| run(cluster, &plan).await).await
 }
 
