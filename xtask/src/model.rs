@@ -21,7 +21,7 @@ pub(crate) struct Options {
     /// Seed of the simulation [default: the current time].
     #[arg(long)]
     seed: Option<u64>,
-    /// How many times more traces to simulate than the checks do.
+    /// Factor by which to simulate more traces than the checks do.
     #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
     scale: u32,
     /// Use the seed and the scale of the checks.

@@ -31,7 +31,7 @@ pub trait Mempool: std::fmt::Debug + Send + Sync + 'static {
     fn accept(&self, tx_hash: B256) -> Option<Acceptance>;
 }
 
-/// Why a node cannot serve a request for acceptances now.
+/// A temporary failure to serve a request for acceptances.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum AcceptanceError {
     /// The node has reached a rate limit.

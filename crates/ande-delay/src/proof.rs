@@ -38,7 +38,7 @@ pub struct DelayProof {
     pub account_proof: Vec<Bytes>,
 }
 
-/// Why bytes are not a proof file.
+/// An error in reading a proof file.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     /// The file exceeds [`MAX_PROOF_BYTES`].

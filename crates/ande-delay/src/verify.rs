@@ -94,7 +94,7 @@ pub struct Delay {
     pub expires_at: u64,
 }
 
-/// Why a proof is invalid. Except for the first, the variants are errors of the contract.
+/// The defect of an invalid proof. Except for the first, the variants are errors of the contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants and their fields")]
 pub enum ProofError {

@@ -34,7 +34,7 @@ pub struct Outcome {
     pub simulated_ms: u64,
     /// The number of blocks in final batches.
     pub final_blocks: u64,
-    /// How often each fault and each rare branch occurred.
+    /// The number of occurrences of each fault and each rare branch.
     pub counters: BTreeMap<String, u64>,
 }
 

@@ -38,7 +38,7 @@ impl fmt::Display for Group {
     }
 }
 
-/// When a crash strikes. Crashes at random times would rarely hit the few milliseconds that matter.
+/// The moment of a crash. Crashes at random times would rarely hit the few milliseconds that matter.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Moment {
     Now,

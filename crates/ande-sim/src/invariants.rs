@@ -70,7 +70,7 @@ pub(crate) struct History {
     checkpoints: BTreeMap<(usize, Era, u64, B256), Vec<Checkpoint>>,
     /// The blocks in final batches, from height 1.
     pub(crate) finalized: Vec<(Era, B256)>,
-    /// When the last of those blocks was certified.
+    /// The time at which the last of those blocks was certified.
     pub(crate) last_finalized_at: u64,
     pub(crate) final_transactions: BTreeSet<Bytes>,
 }

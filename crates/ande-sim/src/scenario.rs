@@ -16,7 +16,7 @@ const SIZES: [usize; 16] = [4, 4, 4, 4, 4, 4, 4, 4, 5, 5, 5, 6, 7, 8, 9, 10];
 const MIN_MEMBERS: usize = 4;
 /// With ten keys and a twin, this many standbys fill a [`Group`].
 const MAX_SIGNERS: usize = 5;
-/// When faults start, in milliseconds.
+/// The range of start times of faults, in milliseconds.
 const STARTS: Range<u64> = 500..11_000;
 const DURATIONS: Range<u64> = 200..7_000;
 

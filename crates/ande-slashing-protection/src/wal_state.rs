@@ -3,7 +3,7 @@
 use ande_consensus_api::HighWater;
 use ande_primitives::{Era, Height};
 
-/// How the consensus WAL relates to the votes that the key has signed.
+/// The state of the consensus WAL, compared with the votes that the key has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WalState {
     /// The engine may replay the WAL.

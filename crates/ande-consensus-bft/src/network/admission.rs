@@ -62,7 +62,7 @@ pub enum Decision {
     Reject(Rejection),
 }
 
-/// Why admission control drops a message.
+/// The reason for which admission control drops a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rejection {
     /// The message cannot be decoded.

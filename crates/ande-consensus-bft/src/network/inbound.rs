@@ -24,7 +24,7 @@ use crate::{backlog::Backlog, signing::LegacySigners};
 /// The inputs with which the network decides on the messages of peers.
 pub struct Policy {
     pub(super) admission: Box<dyn Admit>,
-    /// How far consensus is on this node. A new height releases the messages held for it.
+    /// The progress of consensus on this node. A new height releases the messages held for it.
     pub progress: watch::Receiver<Option<Progress>>,
     pub(super) legacy: LegacySigners,
     pub(super) rates: Rates,

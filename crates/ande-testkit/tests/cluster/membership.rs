@@ -1,4 +1,4 @@
-//! Who votes: a newcomer, one who leaves, and one who is down.
+//! Validators join the set, leave it, or go offline.
 
 mod coalition;
 mod downtime;

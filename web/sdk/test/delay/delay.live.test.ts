@@ -78,9 +78,12 @@ it('reads the proof file of the CLI, and writes one that the CLI accepts', async
   const onL1 = ['--sponsor', sponsor, '--l1-rpc', manifest.l1_rpc]
   writeFileSync(ours, serializeDelayProof(proof))
   expect(await devnet.cli('tx', 'verify', ours, ...onL1)).toContain(keccak256(transaction))
+  const verified = JSON.parse(await devnet.cli('tx', 'verify', ours, ...onL1, '--json'))
+  expect(JSON.stringify(verified)).toContain(keccak256(transaction))
 
   const node = `${manifest.validators[0]?.rpc}`
-  await withBlocks(devnet.cli('tx', 'prove', transaction, '--out', theirs, '--node', node, ...onL1))
+  const prove = ['tx', 'prove', transaction, '--out', theirs, '--node', node, '--json']
+  expect(JSON.parse(await withBlocks(devnet.cli(...prove, ...onL1)))).toBeTypeOf('object')
   const text = readFileSync(theirs, 'utf8')
   const parsed = parseDelayProof(text)
   expect(serializeDelayProof(parsed)).toBe(text)

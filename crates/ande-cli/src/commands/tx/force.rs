@@ -80,7 +80,7 @@ struct Forced {
 struct Outcome {
     tx_hash: B256,
     block_number: Option<u64>,
-    /// Why the block skipped the transaction.
+    /// The reason for which the block skipped the transaction.
     reason: Option<String>,
 }
 

@@ -29,7 +29,7 @@ Examples:
 #[derive(Parser)]
 #[command(bin_name = "cargo xtask sim", after_help = EXAMPLES)]
 struct Options {
-    /// How many seeds to run.
+    /// Number of seeds to run.
     #[arg(long, default_value = "1000")]
     seeds: NonZeroU64,
     /// The first seed.
@@ -50,7 +50,7 @@ struct Options {
     /// Start no further seed after this many have failed.
     #[arg(long, default_value = "1")]
     max_failures: NonZeroUsize,
-    /// How many processes run at a time [default: one per core].
+    /// Number of concurrent processes [default: one per core].
     #[arg(long)]
     jobs: Option<NonZeroUsize>,
     /// Print the summary as JSON.
