@@ -57,7 +57,7 @@ export async function defineRollup(config: Config): Promise<AndeChain> {
   }
 }
 
-/** Defines the settlement chain (L1). Its ID is 0 if the rollup has none. */
+/** Defines the L1 chain. Its ID is 0 if the rollup has none. */
 export function defineL1(rollup: AndeChain, { l1Rpc }: Config): Chain {
   const id = rollup.sourceId ?? 0
   return {

@@ -22,7 +22,7 @@ export type AndeChain = Chain<undefined> & { blockTime: number }
 
 /** A client of the rollup. */
 export type L2Client = Client<Transport, AndeChain, Account | undefined>
-/** A client of the settlement chain (L1). */
+/** A client of L1. */
 export type L1Client = Client<Transport, Chain | undefined, Account | undefined>
 
 export type AndeChainConfig = {

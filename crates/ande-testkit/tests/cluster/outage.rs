@@ -1,4 +1,4 @@
-//! The settlement chain stops for a while.
+//! The chain continues through an outage of L1.
 
 use std::time::{Duration, Instant};
 
