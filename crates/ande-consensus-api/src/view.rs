@@ -51,6 +51,8 @@ pub struct View {
     pub refusal: Option<String>,
     /// Heights since the start of the process at which it refused a block.
     pub refusals: u64,
+    /// Why this validator signs no votes now, with the remedy. Only operators see this text.
+    pub abstention: Option<String>,
     /// Whether another node has voted with this validator's key at that height, and this node cannot
     /// continue from those votes: it is in an earlier round, or their lock blocks its prevotes.
     pub needs_previous_node: bool,
