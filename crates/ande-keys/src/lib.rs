@@ -27,6 +27,7 @@
 //!   keystore cannot demand unbounded memory or CPU time.
 //! - Errors do not quote secrets, even if the operator wrote a key where a file path belongs.
 //!   [`without_secrets`] redacts passwords and API keys from the URLs in any other message.
+//!   [`without_keys`] and [`toml_error`] are for messages that quote rejected input.
 //!
 //! The crate also holds the file helpers that key files share with the configuration:
 //! [`read_text`], [`replace_text`] and [`FileError`].
@@ -52,5 +53,5 @@ pub use keystore::{
     KeyConfig, is_keystore, read_configured_key, read_keystore, write_configured_key,
     write_keystore,
 };
-pub use secrets::{address_shown, is_secret, without_secrets};
+pub use secrets::{address_shown, is_secret, toml_error, without_keys, without_secrets};
 pub use text_file::{read_text, replace_text};
