@@ -216,6 +216,10 @@ impl Rules {
                 return Decision::Reject(reason);
             }
         }
+        // A forgotten batch is closed by a floor above its number, and this number has none.
+        if index == u64::MAX {
+            return Decision::Reject("no chain reaches this batch number".into());
+        }
         if index.saturating_add(CHECKPOINT_WINDOW) < self.highest_batch {
             return Decision::Reject(format!("already signed batch {}", self.highest_batch));
         }
@@ -313,3 +317,6 @@ impl BatchEntry {
 fn batch_key(checkpoint: &Checkpoint) -> BatchKey {
     (checkpoint.batch_index, checkpoint.era.0, checkpoint.parent_batch_hash)
 }
+
+#[cfg(test)]
+mod hostile_caller;
