@@ -10,8 +10,8 @@ use crate::{
     steps::{cargo, root, step, target_dir},
 };
 
-/// The released commits, v0.1.0 and v0.2.0. Their chains are in `crates/ande-testkit/fixtures`.
-const RELEASED: [&str; 2] = ["a54b77e", "ab22800"];
+/// The released commits, v0.1.0 to v0.3.0. Their chains are in `crates/ande-testkit/fixtures`.
+const RELEASED: [&str; 3] = ["a54b77e", "ab22800", "4a878ee"];
 /// Their libraries compile several times as fast like this.
 const QUICK: [&str; 4] =
     ["--config", r#"profile.dev.package."*".opt-level=0"#, "--config", "profile.dev.debug=false"];

@@ -1,5 +1,7 @@
 //! Chains that released versions stored open, whole, and go on.
 
+mod operator_files;
+
 use std::{
     fs::{self, File},
     io::Write as _,
@@ -41,6 +43,8 @@ pub(crate) enum Release {
     V0_1,
     /// Adds Osaka, a delegated account, batches of format 2, the bridge, and a snapshot file of each chain.
     V0_2,
+    /// Adds fees, attesters and the log index.
+    V0_3,
 }
 
 impl Release {
@@ -48,12 +52,13 @@ impl Release {
         match self {
             Self::V0_1 => "a54b77e",
             Self::V0_2 => "ab22800",
+            Self::V0_3 => "4a878ee",
         }
     }
 }
 
 const CONTRACT: &str = "--port-offset 700 --block-time 500ms --rotation 5 --epoch-windows 16";
-const CONTRACT_V0_2: &str =
+const CONTRACT_WITH_BRIDGE: &str =
     "--port-offset 700 --block-time 1s --rotation 5 --epoch-windows 16 --l1-chain-id 900";
 const RAFT: &str = "--mode raft --port-offset 700 --block-time 500ms";
 
@@ -69,7 +74,11 @@ fn lock_ports() -> Result<File> {
 }
 
 pub(crate) fn unpack(release: Release, to: &Path) -> Result<()> {
-    let archive = File::open(fixtures().join(format!("chain-{}.tar.zst", release.commit())))?;
+    unpack_archive(&format!("chain-{}.tar.zst", release.commit()), to)
+}
+
+fn unpack_archive(name: &str, to: &Path) -> Result<()> {
+    let archive = File::open(fixtures().join(name))?;
     let mut tar =
         Command::new("tar").arg("-C").arg(to).args(["-xf", "-"]).stdin(Stdio::piped()).spawn()?;
     let mut input = tar.stdin.take().wrap_err("no input")?;
@@ -164,8 +173,8 @@ async fn a_chain_of_the_first_release_opens_and_goes_on_in_both_kinds_of_modes()
     network.stop().await
 }
 
-/// Checks what both chains of v0.2.0 have in common, and that the snapshot in `dir` imports.
-async fn check_v0_2(
+/// Checks what all chains from v0.2.0 on have in common, and that the snapshot in `dir` imports.
+async fn check_contents(
     network: &Devnet,
     dir: &Path,
     blocks: &[(u64, &str)],
@@ -269,7 +278,8 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_switches_fees_on(
     let (_ports, stored) = (lock_ports()?, tempfile::tempdir()?);
     unpack(Release::V0_2, stored.path())?;
 
-    let (dir, args) = (stored.path().join("contract"), Vec::from_iter(CONTRACT_V0_2.split(' ')));
+    let (dir, args) =
+        (stored.path().join("contract"), Vec::from_iter(CONTRACT_WITH_BRIDGE.split(' ')));
     let network = Devnet::start(&dir, &args).await?;
     let blocks = [
         (1, "0x63f6da5a804ad19dbe1774ab72b630fcb5c4f8c6471f6007afdb59cb2e42e432"),
@@ -277,7 +287,7 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_switches_fees_on(
         (20, "0x7f5a6cab92d664d3680dfd8af36c0c5e1c5c7e66f7fdd1c1c0c5dcfa7c2d3695"),
     ];
     let transaction = "0x78af9f4efd45171b1b810c46f11bf5322b7708a625c39a5672c384378956f1c4";
-    check_v0_2(&network, &dir, &blocks, transaction).await?;
+    check_contents(&network, &dir, &blocks, transaction).await?;
     let before = grows_under_load(&network).await?;
     claims_the_open_withdrawal(&network, &dir).await?;
     let manifest = &network.manifest;
@@ -304,7 +314,47 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_switches_fees_on(
         (5, "0xa670b7a9aa48ffe1bc9841f5fc36a863617cbee6fe5f938aac4a14fe73b139be"),
     ];
     let transaction = "0x8c6a8fda267b8214f18fea5eaed16ad3ec4233f9f0231ec94c7b6e702c390f3c";
-    check_v0_2(&network, &dir, &blocks, transaction).await?;
+    check_contents(&network, &dir, &blocks, transaction).await?;
+    grows_under_load(&network).await?;
+    network.stop().await
+}
+
+#[tokio::test]
+async fn a_chain_of_v0_3_opens_imports_pays_its_withdrawal_and_refunds_new_batches() -> Result<()> {
+    let (_ports, stored) = (lock_ports()?, tempfile::tempdir()?);
+    unpack(Release::V0_3, stored.path())?;
+
+    let dir = stored.path().join("contract");
+    let network = Devnet::start(&dir, &Vec::from_iter(CONTRACT_WITH_BRIDGE.split(' '))).await?;
+    let blocks = [
+        (1, "0xd74edf2d55bd2bd828925f7f8482316563f9fd6be54688fc1e811420868dc222"),
+        (9, "0x20ad4aa76d95aaeef99f4bda4d9159d06d987fee5ffb001b7a21513b9aa3a555"),
+        (18, "0x4b77de12af1c6b7d36230198f7df64bc3ed7d59ed4de69504a6b8c47b6a63c83"),
+    ];
+    let transaction = "0x2faf3336ad6875fb627745dc23e4abdc40d2c381af95a90166974ef0dc62a145";
+    check_contents(&network, &dir, &blocks, transaction).await?;
+    let node = network.nodes()?.remove(0);
+    let refunds = async || {
+        eyre::Ok(fund::reports(&node).await?.iter().map(|it| it.refunds.len()).sum::<usize>())
+    };
+    let (before, refunded) = (grows_under_load(&network).await?, refunds().await?);
+    claims_the_open_withdrawal(&network, &dir).await?;
+    posts(&node, before).await?;
+    wait_until("a new refund is reported", BUSY, async || {
+        Ok((refunds().await? > refunded).then_some(()))
+    })
+    .await?;
+    network.stop().await?;
+
+    let (dir, args) = (stored.path().join("raft"), Vec::from_iter(RAFT.split(' ')));
+    let network = Devnet::start(&dir, &args).await?;
+    let blocks = [
+        (1, "0x67b7c37cf132ac4d639e33a1dfb49e979df65310d54a62071da8a85c659c9ae5"),
+        (2, "0x5b048c0d69c29280a24d93a39a6c19623bb4eaa0adce260ac76b5f1404b75836"),
+        (5, "0x7b1ac9b6209f495eda3718f2bc6367a35cc0066e6d4b4417d8b6c4fb980cc4d0"),
+    ];
+    let transaction = "0x8c6a8fda267b8214f18fea5eaed16ad3ec4233f9f0231ec94c7b6e702c390f3c";
+    check_contents(&network, &dir, &blocks, transaction).await?;
     grows_under_load(&network).await?;
     network.stop().await
 }

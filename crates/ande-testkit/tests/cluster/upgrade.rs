@@ -26,9 +26,12 @@ pub(crate) fn released_node() -> Option<PathBuf> {
 /// The release of that program: the one that `RELEASED_COMMIT` names, or else the latest. Without a released program it is
 /// the first, whose chain still has forks to cross.
 fn release() -> Release {
-    let commit = std::env::var("RELEASED_COMMIT");
-    let is_first = released_node().is_none() || commit.is_ok_and(|it| it == Release::V0_1.commit());
-    if is_first { Release::V0_1 } else { Release::V0_2 }
+    if released_node().is_none() {
+        return Release::V0_1;
+    }
+    let commit = std::env::var("RELEASED_COMMIT").unwrap_or_default();
+    let named = [Release::V0_1, Release::V0_2].into_iter().find(|it| it.commit() == commit);
+    named.unwrap_or(Release::V0_3)
 }
 
 /// The chain that a release stored.
@@ -118,7 +121,7 @@ async fn a_released_chain_is_upgraded_and_crosses_its_forks_under_load() -> Resu
             }
             let last = match release {
                 Release::V0_1 => cross_forks(cluster, began.elapsed()).await?,
-                Release::V0_2 => cluster.height().await,
+                Release::V0_2 | Release::V0_3 => cluster.height().await,
             };
             traffic.finish(cluster).await?;
             // Out of the batches of both programs.
