@@ -1,4 +1,4 @@
-//! The chain continues through an outage of L1.
+//! The chain continues through an outage of all its nodes, or of L1.
 
 use std::time::{Duration, Instant};
 
@@ -16,6 +16,45 @@ use serde_json::{Value, json};
 const L1_OUTAGE_SECS: u64 = 20;
 /// Limit of what a busy machine does late.
 const BUSY: Duration = Duration::from_secs(120);
+
+#[tokio::test]
+async fn all_nodes_killed_at_once_resume() -> Result<()> {
+    TestCluster::start(Plan::default())
+        .await?
+        .observed(async |cluster| {
+            let load = cluster.load(50).await?;
+            let height = cluster.height().await;
+            cluster.wait_height(0, height + 8, BUSY).await?;
+            let before = cluster.height().await;
+            let count = cluster.size();
+            for index in 0..count {
+                cluster.kill(index).await?;
+            }
+            cluster.say(&format!("all nodes killed at height {before}"));
+            let start = Instant::now();
+            for index in 0..count {
+                cluster.restart(index)?;
+            }
+            for index in 0..count {
+                cluster.wait_height(index, before + 5, BUSY).await?;
+            }
+            cluster.say(&format!(
+                "five more blocks everywhere after {:.1} s",
+                start.elapsed().as_secs_f64()
+            ));
+            let report = load.finish().await?;
+            let last = report.acknowledged.last().wrap_err("no load")?.hash;
+            let rpc = cluster.rpc(0)?;
+            wait_until("the last acknowledged transaction is in a block", BUSY, async || {
+                Ok(rpc.transaction_height(last).await?)
+            })
+            .await?;
+            let top = cluster.wait_in_sync(BUSY).await?;
+            cluster.wait_batched(top, BUSY).await?;
+            cluster.check_invariants(&report.acknowledged).await.map(|_| ())
+        })
+        .await
+}
 
 #[tokio::test]
 async fn blocks_go_on_without_the_settlement_chain_and_batches_catch_up() -> Result<()> {

@@ -56,6 +56,12 @@ async fn a_standby_replaces_a_node_that_is_killed_frozen_or_cut_off() -> Result<
     start(EQUAL).await?.observed(async |cluster| run(cluster, &plan).await).await
 }
 
+#[tokio::test]
+async fn a_standby_finishes_the_height_when_the_quorum_needs_its_key() -> Result<()> {
+    let plan = [(Victim::Active, Fault::Kill), (Victim::Active, Fault::Freeze)];
+    start(PAIR_IS_NEEDED).await?.observed(async |cluster| run(cluster, &plan).await).await
+}
+
 /// `cargo xtask soak` runs this.
 #[tokio::test]
 async fn two_hundred_random_faults() -> Result<()> {
