@@ -17,6 +17,11 @@ export class Cache<T> {
     return entry
   }
 
+  /** Returns an entry without loading it. */
+  peek(key: string): Promise<T> | undefined {
+    return this.#entries.get(key)
+  }
+
   #start(key: string, load: () => Promise<T>): Promise<T> {
     const entry = load()
     entry.catch(() => this.#entries.get(key) === entry && this.#entries.delete(key))

@@ -25,7 +25,7 @@ const FAILED = -32000
 export interface CallEnvironment {
   state: State
   chainId: bigint
-  fork: Fork
+  fork: Fork | undefined
   blockHash(height: bigint): Promise<Hash>
 }
 
@@ -104,9 +104,37 @@ export async function executeCall(
   call: CallParams,
   environment: CallEnvironment,
 ): Promise<Hex | RpcRequestError> {
-  const { state, chainId, fork } = environment
-  const { header } = state
+  const { state, fork } = environment
   const loader = new Loader()
+  const under = (hardfork: Fork | 'cancun') => run(call, environment, hardfork, loader)
+  // Only headers from Prague on have a `requestsHash`. No header tells Osaka from Prague.
+  const hardfork = state.header.requestsHash ? fork : 'cancun'
+  const { data, failure } = await under(hardfork ?? 'osaka')
+  if (!hardfork) {
+    const prague = await under('prague')
+    if (prague.data !== data || prague.failure !== failure) {
+      throw new UnverifiableRequestError(
+        'eth_call',
+        'a call whose result differs between Prague and Osaka, unless the option fork is set',
+      )
+    }
+  }
+  if (failure === undefined) return data
+  const error =
+    failure === 'revert'
+      ? { code: REVERTED, message: 'execution reverted', data }
+      : { code: FAILED, message: failure }
+  return new RpcRequestError({ body: { method: 'eth_call' }, error, url: 'light-client' })
+}
+
+async function run(
+  call: CallParams,
+  environment: CallEnvironment,
+  hardfork: Fork | 'cancun',
+  loader: Loader,
+): Promise<{ data: Hex; failure: string | undefined }> {
+  const { state, chainId } = environment
+  const { header } = state
   const blockchain = {
     async getBlock(height: number) {
       const hash = await loader.load(`${height}`, () => environment.blockHash(BigInt(height)))
@@ -115,8 +143,6 @@ export async function executeCall(
     putBlock: async () => {},
     shallowCopy: () => blockchain,
   }
-  // Only headers from Prague on have a `requestsHash`. No header tells Osaka from Prague.
-  const hardfork = header.requestsHash ? fork : 'cancun'
   const evm = await createEVM({
     common: createCustomCommon({ chainId: Number(chainId) }, Mainnet, { hardfork }),
     stateManager: new ProvenStateManager(state, loader),
@@ -151,13 +177,5 @@ export async function executeCall(
       )
     })
   loader.throwIfFailed()
-
-  const data = bytesToHex(execResult.returnValue)
-  const failure = execResult.exceptionError?.error
-  if (failure === undefined) return data
-  const error =
-    failure === 'revert'
-      ? { code: REVERTED, message: 'execution reverted', data }
-      : { code: FAILED, message: failure }
-  return new RpcRequestError({ body: { method: 'eth_call' }, error, url: 'light-client' })
+  return { data: bytesToHex(execResult.returnValue), failure: execResult.exceptionError?.error }
 }

@@ -56,8 +56,7 @@ export class CertifiedChain {
     const view = await this.view()
     if (reference === 'latest') return this.#head(view)
     if (reference === 'finalized') return this.#settledAt(view, view.tip.endHeight)
-    if (reference === 'safe')
-      return this.get({ height: (await this.#l1.latestView()).tip.endHeight })
+    if (reference === 'safe') return this.#safe(view)
     const byHash = 'hash' in reference
     if (byHash ? reference.hash === view.genesisHash : reference.height === 0n) return genesis(view)
 
@@ -89,6 +88,12 @@ export class CertifiedChain {
     const receivedAt = Date.now()
     const certificate = parseCertificate(parse.required(response, 'a certified head'))
     const { header } = certificate
+    if (header.height < known) {
+      throw new VerificationError(
+        'behind',
+        `The RPC's head ${header.height} is below block ${known}, which is known to exist.`,
+      )
+    }
     await this.#verify(view, certificate)
     const ageMs = receivedAt - Number(header.timestampMs)
     if (Math.abs(ageMs) > this.#maxHeadAgeMs) {
@@ -98,13 +103,15 @@ export class CertifiedChain {
         'Check your clock and try another RPC endpoint. If the chain has stalled, read at the block tag "finalized".',
       )
     }
-    if (header.height < known) {
-      throw new VerificationError(
-        'behind',
-        `The RPC's head ${header.height} is below block ${known}, which is known to exist.`,
-      )
-    }
     return header
+  }
+
+  /** The last block of L1's latest batch. L1 may still reorg that batch out, so it is not cached. */
+  async #safe(view: L1View): Promise<ProvenBlock> {
+    const latest = await this.#l1.latestView()
+    const height = latest.tip.endHeight
+    if (height <= view.tip.endHeight) return this.#settledAt(view, height)
+    return settledHeader(this.#rpc, this.#l1, latest, height)
   }
 
   #knownHeight({ era, tip }: L1View): bigint {
@@ -131,7 +138,9 @@ export class CertifiedChain {
         `Block ${height} of era ${era} was reorged out by a new era.`,
       )
     }
-    if (isSettled && !(await this.#canUseSignatures(view, certificate))) {
+    // Signatures cannot stand in for the batch: L1 does not punish a quorum that signs a second block
+    // in another round.
+    if (isSettled) {
       const settled = await this.#settledAt(view, height)
       if (!('blockHash' in settled) || settled.blockHash !== header.blockHash)
         throw notSettled(height)
@@ -141,16 +150,6 @@ export class CertifiedChain {
     if (era > this.#highest.era || (era === this.#highest.era && height > this.#highest.height)) {
       this.#highest = { era, height }
     }
-  }
-
-  /**
-   * Signatures prove nothing in an ended era, whose last blocks were reorged out, or once the signers
-   * can no longer be slashed (a long-range attack). A node that was restored from L1 has none.
-   */
-  async #canUseSignatures(view: L1View, { header, signatures }: Certificate): Promise<boolean> {
-    if (header.era !== view.era || signatures.length === 0) return false
-    const closedAt = await this.#l1.closedAt(view, header.height / view.epochLength)
-    return closedAt === undefined || view.timestamp < closedAt + view.evidenceWindow
   }
 
   async #verifySignatures(view: L1View, certificate: Certificate): Promise<void> {
@@ -174,7 +173,9 @@ export class CertifiedChain {
 
   async #settledAt(view: L1View, height: bigint): Promise<ConsensusHeader | ProvenBlock> {
     if (height === 0n) return genesis(view)
-    return this.#settled.get(`${height}`, () => settledHeader(this.#rpc, this.#l1, view, height))
+    return this.#settled.get(`${height}`, () =>
+      settledHeader(this.#rpc, this.#l1, view, height, this.#settled),
+    )
   }
 }
 

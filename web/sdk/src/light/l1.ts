@@ -28,8 +28,6 @@ export interface L1View {
   genesisHash: Hash
   rotationInterval: bigint
   epochLength: bigint
-  /** Seconds after the end of an epoch during which its validators can be slashed. */
-  evidenceWindow: bigint
   era: number
   /** The last epoch that has a validator set. A halted chain has none. */
   lastFrozenEpoch: bigint | undefined
@@ -188,7 +186,6 @@ export class L1Reader {
         genesisHash: config.l2GenesisHash,
         rotationInterval: BigInt(config.rotationInterval),
         epochLength: BigInt(config.rotationInterval) * BigInt(config.windowsPerEpoch),
-        evidenceWindow: BigInt(config.evidenceWindow),
         era,
         lastFrozenEpoch,
         coordinator,

@@ -17,7 +17,7 @@ export function verifiedMethods(
   rpc: parse.Rpc,
   chain: CertifiedChain,
   retry: Retry,
-  fork: Fork,
+  fork: Fork | undefined,
 ): Map<string, Method> {
   const blocks = new Blocks(rpc)
   const address = (value: unknown) => param(parse.address, value, 'address')

@@ -4,6 +4,7 @@
  */
 import { type Hash, encodeAbiParameters, getAbiItem, keccak256, numberToHex } from 'viem'
 import { sequencerCoordinatorAbi } from '../generated/abis.js'
+import type { Cache } from './cache.js'
 import { type ConsensusHeader, decodeHeader } from './certificate.js'
 import { VerificationError } from './errors.js'
 import type { L1Reader, L1View } from './l1.js'
@@ -21,24 +22,32 @@ interface Batch {
   contentHash: Hash
 }
 
-/** Returns the header that L1 has settled at `height`, which is at most the view's tip. */
+/**
+ * Returns the header that L1 has accepted at `height`, which is at most the view's tip. `proven`
+ * holds the view's headers by height: the walk starts at the nearest one, and adds those it passes.
+ */
 export async function settledHeader(
   rpc: parse.Rpc,
   l1: L1Reader,
   view: L1View,
   height: bigint,
+  proven?: Cache<ConsensusHeader>,
 ): Promise<ConsensusHeader> {
   const batch = await findBatch(rpc, view.tip.batchIndex, height)
   if (batch.contentHash !== (await l1.batchHash(view, batch.batchIndex))) {
     throw new VerificationError('settlement', `The RPC's batch ${batch.batchIndex} is not on L1.`)
   }
-  let expected = batch.lastBlockHash
-  for (let top = batch.endHeight; ; top -= PAGE) {
+  let start = height
+  while (start < batch.endHeight && !proven?.peek(`${start + 1n}`)) start++
+  const child = start < batch.endHeight ? await proven?.peek(`${start + 1n}`) : undefined
+  let expected = child?.parentHash ?? batch.lastBlockHash
+  for (let top = start; ; top -= PAGE) {
     const length = Number(top - height < PAGE ? top - height + 1n : PAGE)
     const page = Array.from({ length }, (_, index) => fetchHeader(rpc, top - BigInt(index)))
     for (const header of await Promise.all(page)) {
       if (header.blockHash !== expected) throw notSettled(header.height)
       if (header.height === height) return header
+      void proven?.get(`${header.height}`, async () => header)
       expected = header.parentHash
     }
   }

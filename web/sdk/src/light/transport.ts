@@ -33,7 +33,10 @@ export interface LightClientOptions {
   maxHeadAgeMs?: number
   /** The L1 block that counts as final. The default is `'finalized'`. */
   l1Finality?: L1Finality
-  /** The hard fork under which `eth_call` runs, unless the block is of Cancun. The default is `'osaka'`. */
+  /**
+   * The hard fork of the blocks that `eth_call` reads, unless they are of Cancun. Without it, a call
+   * must have the same result under Prague and Osaka.
+   */
   fork?: Fork
   /** Methods whose responses pass through when the light client cannot verify them. */
   allowUnverified?: readonly string[]
@@ -48,8 +51,8 @@ export interface LightClientOptions {
  */
 export function light(untrusted: Transport, options: LightClientOptions): Transport<'light'> {
   const { heartbeatMs = DEFAULT_HEARTBEAT_MS, l1Finality = 'finalized', allowUnverified } = options
-  const { maxHeadAgeMs = HEARTBEATS_OF_HEAD_AGE * heartbeatMs, fork = 'osaka' } = options
-  checkOptions({ ...options, maxHeadAgeMs, l1Finality, fork })
+  const { maxHeadAgeMs = HEARTBEATS_OF_HEAD_AGE * heartbeatMs, fork } = options
+  checkOptions({ ...options, maxHeadAgeMs, l1Finality })
 
   // All clients of this transport share one chain, so that none of them sees the head go back.
   const upstream = untrusted({})
@@ -88,7 +91,7 @@ const retryWhileLagging: Retry = (read) =>
   })
 
 function checkOptions(
-  options: Required<Omit<LightClientOptions, 'heartbeatMs' | 'allowUnverified'>>,
+  options: LightClientOptions & { maxHeadAgeMs: number; l1Finality: L1Finality },
 ): void {
   const { l1, consensus, chainId, maxHeadAgeMs, l1Finality, fork } = options
   const isFinality =
@@ -101,7 +104,7 @@ function checkOptions(
     !(Number.isSafeInteger(chainId) && chainId > 0) && 'chainId must be a positive integer',
     !(maxHeadAgeMs > 0) && 'heartbeatMs and maxHeadAgeMs must be positive',
     !isFinality && 'l1Finality must be "finalized", "safe" or { depth }',
-    !['prague', 'osaka'].includes(fork) && 'fork must be "prague" or "osaka"',
+    ![undefined, 'prague', 'osaka'].includes(fork) && 'fork must be "prague" or "osaka"',
   ].filter(Boolean)
   if (faults.length > 0) throw new LightClientConfigError(`Invalid options: ${faults.join('; ')}.`)
 }

@@ -21,6 +21,7 @@ import {
   type Lies,
   ascending,
   forkL1,
+  l1WithoutBatches,
   lightClient,
   makeBlock,
   outcome,
@@ -35,6 +36,7 @@ const devnet = sharedDevnet()
 const { l1, l2, manifest } = devnet
 const consensus = { address: manifest.consensus, abi: consensusAbi } as const
 const keys = validatorKeys(devnet)
+const unsettled = { l1: l1WithoutBatches(devnet) }
 let user: User
 
 const certificateAt = (block: bigint | string) =>
@@ -48,7 +50,7 @@ const settledHeight = async (
 }
 /** The outcome of a new client's request for the head, if the RPC changes its certificate. */
 const headWith = (ande_getCertificate: Lies[string]) =>
-  outcome(lightClient(devnet, { ande_getCertificate }).getBlockNumber())
+  outcome(lightClient(devnet, { ande_getCertificate }, unsettled).getBlockNumber())
 
 beforeAll(async () => {
   user = await devnet.newUser({ l2: parseEther('0.5'), stakeTokens: parseEther('1000000') })
@@ -131,7 +133,7 @@ describe('the validator set', () => {
 
   it('follows a change of stake, which turns a quorum into a minority', async () => {
     const lies: Lies = {}
-    const client = lightClient(devnet, lies)
+    const client = lightClient(devnet, lies, unsettled)
     const { rotationInterval, windowsPerEpoch } = await l1.readContract({
       ...consensus,
       functionName: 'config',
@@ -268,6 +270,43 @@ describe('the head', () => {
   })
 })
 
+describe('a second block that a quorum has signed in another round', () => {
+  /** Serves such a block in place of each block from `from` on. */
+  const twins = (from: bigint): Lies => ({
+    ande_getCertificate: async (genuine) => {
+      if (genuine.header.height < from) return genuine
+      const round = genuine.vote.round + 7
+      const changes = { timestampMs: genuine.header.timestampMs + 1 }
+      return { ...(await resign(genuine, keys, changes, { round })), vote: { round } }
+    },
+    eth_getBlockByNumber: (block) => ({ ...block, timestampMs: undefined }),
+    eth_getTransactionReceipt: (receipt) => ({ ...receipt, blockTimestampMs: undefined }),
+  })
+
+  it('proves no balance, receipt or safe block once L1 has the height', async () => {
+    const { address, l2Wallet } = user
+    const firstL1Block = await l1.getBlockNumber()
+    const sent = await l2Wallet.sendTransactionSync({ to: address, gas: 21_000n, timeout: 60_000 })
+    const { blockNumber, transactionHash: hash } = sent
+    const balance = (options = {}) =>
+      outcome(lightClient(devnet, twins(blockNumber), options).getBalance({ address, blockNumber }))
+    expect(await balance(unsettled)).toBe('accepted')
+
+    await expect.poll(settledHeight).toBeGreaterThanOrEqual(blockNumber)
+    const client = () => lightClient(devnet, twins(blockNumber))
+    // For this client that batch is not final yet, so the safe block is above the finalized one.
+    const depth = Number((await l1.getBlockNumber()) - firstL1Block)
+    const early = lightClient(devnet, twins(blockNumber), { l1Finality: { depth } })
+    const outcomes = await Promise.all([
+      balance(),
+      outcome(client().getTransactionReceipt({ hash })),
+      outcome(client().getBlock({ blockTag: 'safe' })),
+      outcome(early.getBlock({ blockTag: 'safe' })),
+    ])
+    expect(outcomes).toEqual(Array(4).fill(expect.stringMatching(/^settlement/)))
+  })
+})
+
 it('proves old blocks by their batch, and rejects blocks that a new era has reorged out', async () => {
   const config = await l1.readContract({ ...consensus, functionName: 'config' })
   const epochLength = BigInt(config.rotationInterval * config.windowsPerEpoch)
@@ -298,13 +337,9 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
   const unsigned: Lies = {
     ande_getCertificate: (certificate) => ({ ...certificate, signatures: [] }),
   }
-  expect(await read(old, withTwin)).toBe('accepted')
   expect(await read(old, unsigned)).toBe('accepted')
   expect(await read(cut + 1n, unsigned)).toMatch(/^certificate.*not a quorum/)
 
-  // Once those validators can no longer be slashed, only the batch counts.
-  await fork.increaseTime({ seconds: Math.max(config.evidenceWindow, config.haltTimeout) + DAY })
-  await fork.mine({ blocks: 1 })
   expect(await read(old, withTwin)).toMatch(/^settlement/)
   let requests = 0
   const twinOnce: Lies = {
@@ -331,7 +366,7 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
   const escape = encodeFunctionData({ ...coordinator, functionName: 'escapeBatch' })
   await makeBlock(user)
   expect(await client.getBlockNumber()).toBeGreaterThan(cut + 1n)
-  await after(0, coordinator.address, enqueue, parseEther('0.01'))
+  await after(config.haltTimeout + DAY, coordinator.address, enqueue, parseEther('0.01'))
   await after(2 * DAY, coordinator.address, escape)
   await after(DAY, coordinator.address, escape)
   expect(await read(cut + 1n)).toMatch(/^era.*reorged out/)

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tokenAbi } from '@ande/sdk'
-import { UnverifiableRequestError, light } from '@ande/sdk/light'
+import { type Fork, UnverifiableRequestError, light } from '@ande/sdk/light'
 import {
   RpcRequestError,
   createWalletClient,
@@ -179,6 +179,16 @@ describe('behind an honest node', () => {
         account: user.address,
       }),
     ).rejects.toThrow('ERC20InsufficientBalance')
+  })
+
+  it('returns a result that depends on the hard fork only if it knows the fork', async () => {
+    // Osaka limits the lengths that MODEXP accepts to 1,024 bytes.
+    const lengths = [{ type: 'uint256' }, { type: 'uint256' }, { type: 'uint256' }] as const
+    const call = { to: toHex(5, { size: 20 }), data: encodeAbiParameters(lengths, [1025n, 0n, 1n]) }
+    const under = (fork?: Fork) => raw(lightClient(devnet, {}, { fork }), 'eth_call', call, block)
+    expect(await under('prague')).toBe('0x00')
+    await expect(under('osaka')).rejects.toThrow(RpcRequestError)
+    await expect(under()).rejects.toThrow('differs between Prague and Osaka')
   })
 
   it('rejects requests that it cannot verify, unless they are allowed', async () => {

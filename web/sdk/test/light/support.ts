@@ -4,19 +4,31 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { sequencerCoordinatorAbi } from '@ande/sdk'
 import { VerificationError, light } from '@ande/sdk/light'
 import type { LightClientOptions } from '@ande/sdk/light'
 import {
   BaseError,
   concat,
+  createClient,
   createPublicClient,
   custom,
+  encodeFunctionData,
   fromRlp,
   keccak256,
+  size,
   slice,
+  toHex,
   toRlp,
 } from 'viem'
-import type { Address, Hex, PrivateKeyAccount, PublicClient, TypedDataDefinition } from 'viem'
+import type {
+  Address,
+  Client,
+  Hex,
+  PrivateKeyAccount,
+  PublicClient,
+  TypedDataDefinition,
+} from 'viem'
 import { privateKeyToAccount } from 'viem/accounts'
 import type { Devnet, User } from '../../../test-support/devnet.js'
 import { repository } from '../../../test-support/process.mjs'
@@ -53,6 +65,17 @@ export function lightClient(
     ...options,
   })
   return createPublicClient({ chain: devnet.chain, transport, cacheTime: 0 }) as PublicClient
+}
+
+/** The devnet's L1 as it was before the first batch, so that only signatures prove a block. */
+export function l1WithoutBatches({ l1 }: Devnet): Client {
+  const tip = encodeFunctionData({ abi: sequencerCoordinatorAbi, functionName: 'tip' })
+  const request = async ({ method, params = [] }: { method: string; params?: Json[] }) => {
+    const response = await raw(l1, method, ...params)
+    const isTip = method === 'eth_call' && params[0].data === tip
+    return isTip ? toHex(0, { size: size(response) }) : response
+  }
+  return createClient({ transport: custom({ request }), pollingInterval: l1.pollingInterval })
 }
 
 /** Returns `reason: message` of the verification error, or `accepted`. */
