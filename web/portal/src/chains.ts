@@ -21,16 +21,9 @@ export function contractOf(chain: AndeChain, name: string): Address | undefined 
   return chain.contracts?.[name] && getL1Contract(chain, name).address
 }
 
-/** Defines the rollup as its node reports it. The contracts of `portal.json` take precedence. */
-async function fromNode({ name, rpc, contracts }: Config): Promise<AndeChain> {
-  const chain = await chainFromNode(rpc, { name })
-  if (chain.sourceId === undefined) return chain
-  const reported = {
-    consensus: contractOf(chain, 'consensus'),
-    bridge: contractOf(chain, 'bridge'),
-  }
-  const l1 = { chainId: chain.sourceId, contracts: { ...reported, ...contracts } }
-  return defineAndeChain({ id: chain.id, blockTime: chain.blockTime, name, rpcUrl: rpc, l1 })
+/** Defines the rollup as its node reports it. Only `portal.json` names contracts. */
+function fromNode({ name, rpc, contracts }: Config): Promise<AndeChain> {
+  return chainFromNode(rpc, { name, contracts: contracts.consensus && contracts })
 }
 
 /** Defines the rollup without its node, because forcing and staking need only L1. */

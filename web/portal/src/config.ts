@@ -45,12 +45,14 @@ function parseUrl(key: string, value: unknown): string {
 function parseContracts(value: unknown): Record<string, Address> {
   if (!isObject(value)) throw invalid('"contracts" must be an object')
   const present = Object.entries(value).filter(([, address]) => address !== null)
-  return Object.fromEntries(
+  const contracts = Object.fromEntries(
     present.map(([name, address]) => {
       if (typeof address === 'string' && isAddress(address)) return [name, getAddress(address)]
       throw invalid(`"contracts.${name}" must be an address`)
     }),
   )
+  if (present.length > 0 && !contracts.consensus) throw invalid('"contracts.consensus" is missing')
+  return contracts
 }
 
 /** Parses the text of `portal.json`. A value of `null` counts as an absent key. */

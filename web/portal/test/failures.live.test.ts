@@ -59,7 +59,8 @@ test.concurrent('the page reports a dead node, and recovers with it', async (con
   const { wallet, site, open } = await newVisitor(context)
   const { config } = site
   const outage = 'The node is not responding'
-  Object.assign(site, { nodeIsUp: false, config: undefined })
+  const withoutL1 = JSON.stringify({ ...JSON.parse(config ?? ''), l1_rpc: null })
+  Object.assign(site, { nodeIsUp: false, config: withoutL1 })
   const page = await open('bridge')
   expect(await alert(page, outage)).toContain(`${new URL(site.url).host}. Check your connection`)
   site.nodeIsUp = true
@@ -86,8 +87,17 @@ test.concurrent('only portal.json chooses the endpoints and contracts', async (c
   const page = await open('bridge')
   expect(await alert(page, 'misconfigured')).toContain('"rpc" must be an http or https URL')
 
+  // The node names a bridge, but the page offers none.
+  site.config = undefined
+  await page.reload()
+  await page.getByText('Latest block').first().waitFor()
+  expect(await page.getByRole('navigation').getByRole('link').allTextContents()).toEqual([
+    'Network',
+  ])
+
   // The file names another bridge than the node does, and the URL names the real one.
-  site.config = JSON.stringify({ l1_rpc: site.l1Url, contracts: { bridge: manifest.rewards } })
+  const contracts = { consensus: manifest.consensus, bridge: manifest.rewards }
+  site.config = JSON.stringify({ l1_rpc: site.l1Url, contracts })
   await page.goto(`${site.url}?rpc=${manifest.l1_rpc}&bridge=${manifest.bridge}#/bridge`)
   await connect(page)
   await transfer(page, 'Deposit', '1')

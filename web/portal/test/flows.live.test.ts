@@ -190,9 +190,9 @@ test.concurrent('a user forces a pasted transaction and one from the wallet', as
   expect(wallet.sent.map(({ chainId }) => chainId)).toEqual([l1.chain.id, l1.chain.id])
 })
 
-test.concurrent('without portal.json, the page reads L1 through the wallet', async (context) => {
+test.concurrent('without l1_rpc, the page reads L1 through the wallet', async (context) => {
   const { site, open } = await newVisitor(context)
-  site.config = undefined
+  site.config = JSON.stringify({ ...JSON.parse(site.config ?? ''), l1_rpc: null })
   const page = await open('bridge')
   await sees(page, 'This portal reads L1 through your wallet')
   await connect(page)

@@ -31,6 +31,7 @@ describe('portal.json', () => {
     ['{"rpc": "wss://rpc.example"}', '"rpc" must be'],
     ['{"l1_rpc": "https://user:secret@l1.example"}', '"l1_rpc" must be'],
     ['{"contracts": {"bridge": "0x12"}}', '"contracts.bridge" must be'],
+    [`{"contracts": {"bridge": "${account.address}"}}`, '"contracts.consensus" is missing'],
   ] as const)('rejects %s', ([text, reason]) => {
     expect(() => parseConfig(text, ORIGIN)).toThrow(reason)
   })

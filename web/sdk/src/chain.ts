@@ -1,8 +1,7 @@
 import { createClient, http } from 'viem'
 import type { Account, Address, Chain, ChainContract, ChainFees, Client, Transport } from 'viem'
-import { estimateMaxPriorityFeePerGas, getBlock, getCode, readContract } from 'viem/actions'
+import { estimateMaxPriorityFeePerGas, getBlock } from 'viem/actions'
 import { AndeError, explainError } from './errors.js'
-import { gateAbi } from './generated/abis.js'
 import { getNodeStatus } from './node.js'
 import { invalid, validAddress, validInteger, validObject, validUrl } from './utils/validate.js'
 
@@ -25,6 +24,9 @@ export type L2Client = Client<Transport, AndeChain, Account | undefined>
 /** A client of L1. */
 export type L1Client = Client<Transport, Chain | undefined, Account | undefined>
 
+/** Addresses by their names in `network.json`, such as `consensus` or `stake_token`. */
+type L1Contracts = Readonly<Record<string, Address | undefined>>
+
 export type AndeChainConfig = {
   id: number
   name?: string
@@ -35,8 +37,7 @@ export type AndeChainConfig = {
   /** Omit this for a chain that does not settle on L1. */
   l1?: {
     chainId: number
-    /** Addresses by their names in `network.json`, such as `consensus` or `stake_token`. */
-    contracts: Readonly<Record<string, Address | undefined>>
+    contracts: L1Contracts
     /** Log searches on L1 stop at this block. */
     deploymentBlock?: number
   }
@@ -136,31 +137,22 @@ export function chainFromDevnet(devnet: unknown, options: { blockTime?: number }
 }
 
 /**
- * Asks a node for the chain's definition, with the contracts `consensus`, `coordinator` and
- * `bridge`. Use only a node that you trust, because deposits go to the bridge that it names.
+ * Asks a node for the chain IDs and the block time. The L1 contracts receive money, so they never
+ * come from the node: without `contracts`, the definition has no L1.
  */
 export async function chainFromNode(
   rpcUrl: string,
-  options: { name?: string } = {},
+  { name, contracts }: { name?: string; contracts?: L1Contracts } = {},
 ): Promise<AndeChain> {
   const client = createClient({ transport: http(validUrl('rpcUrl', rpcUrl, 'http')) })
   try {
     const { chain, l1 } = await getNodeStatus(client)
-    const hasGate = l1 && (await getCode(client, { address: gateAddress }))
-    const bridge = hasGate
-      ? await readContract(client, { address: gateAddress, abi: gateAbi, functionName: 'bridge' })
-      : undefined
     return defineAndeChain({
-      ...options,
+      name,
       id: chain.l2_chain_id,
       blockTime: chain.block_time_ms,
       rpcUrl,
-      l1: l1?.consensus
-        ? {
-            chainId: l1.chain_id,
-            contracts: { consensus: l1.consensus, coordinator: l1.coordinator, bridge },
-          }
-        : undefined,
+      l1: l1 && contracts ? { chainId: l1.chain_id, contracts } : undefined,
     })
   } catch (error) {
     const explained = explainError(error)
@@ -177,7 +169,8 @@ export function findL1Contract(chain: AndeChain, name: string): ChainContract | 
 
 /** Returns one of the chain's L1 contracts by its name in `network.json`. */
 export function getL1Contract(chain: AndeChain, name: string): ChainContract {
-  if (!chain) throw invalid('The rollup chain', 'a definition such as chainFromNode returns', chain)
+  if (!chain)
+    throw invalid('The rollup chain', 'a definition such as chainFromNetwork returns', chain)
   const contract = findL1Contract(chain, name)
   if (contract) return contract
   throw new AndeError(

@@ -174,6 +174,8 @@ describe.concurrent('the bridge', () => {
     const chain = sdk.chainFromDevnet({ ...manifest, bridge: manifest.rewards })
     const otherBridge = createWalletClient({ chain, transport })
     await expectFailure(deposit({ l2Client: otherBridge, force: true }), 'wrong-chain', /bridge is/)
+    const otherId = createWalletClient({ chain: { ...targetChain, id: 1 }, transport })
+    await expectFailure(deposit({ l2Client: otherId, force: true }), 'wrong-chain', /belongs to/)
     expect(await l1.getTransactionCount({ address, blockTag: 'pending' })).toBe(0)
   })
 

@@ -17,12 +17,19 @@ function walletThrough(account: User['account' | 'address'], intercept: (it: Req
 }
 
 describe.concurrent('the rollup', () => {
-  test('gives the same definition as devnet.json', async () => {
-    const chain = await sdk.chainFromNode(present(manifest.validators[0]).rpc)
-    expect(chain).toMatchObject({ id: manifest.l2_chain_id, blockTime: 200, sourceId: 900 })
-    for (const name of ['consensus', 'coordinator', 'bridge'] as const) {
-      expect(sdk.getL1Contract(chain, name).address).toBe(getAddress(manifest[name]))
-    }
+  test('gives its chain IDs, but no contract that receives money', async () => {
+    const { rpc } = present(manifest.validators[0])
+    const bare = await sdk.chainFromNode(rpc)
+    expect(bare).toMatchObject({ id: manifest.l2_chain_id, blockTime: 200 })
+    expect(bare.contracts).toBeUndefined()
+    const chain = await sdk.chainFromNode(rpc, { contracts: { consensus: manifest.rewards } })
+    expect(chain.sourceId).toBe(900)
+    expect(sdk.getL1Contract(chain, 'consensus').address).toBe(getAddress(manifest.rewards))
+    await expectFailure(
+      () => sdk.getL1Contract(chain, 'bridge'),
+      'missing-contract',
+      /network\.json/,
+    )
     await expectFailure(sdk.chainFromNode(manifest.l1_rpc), 'not-possible', /network\.json/)
   })
 

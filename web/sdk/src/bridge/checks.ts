@@ -3,7 +3,7 @@ import { isAddressEqual, type Address, type Client } from 'viem'
 import { getChainId, getCode } from 'viem/actions'
 import { gateAddress, type L2Client } from '../chain.js'
 import { AndeError, explainError, isRevert } from '../errors.js'
-import { gateAbi } from '../generated/abis.js'
+import { bridgeAbi, gateAbi } from '../generated/abis.js'
 import { getNodeStatus } from '../node.js'
 import { contractAt, ethCall } from '../utils/contract.js'
 import { formatDate } from '../utils/text.js'
@@ -77,6 +77,15 @@ export async function checkRoute(
       'wrong-chain',
       `The rollup's bridge is ${named} on chain ${wanted}, not ${bridge} on chain ${connected}. ` +
         'Check the chain definition and both endpoints.',
+    )
+  }
+  // With another chain ID, a withdrawal would spend the account's ether on that chain.
+  const rollup = await contractAt(l1Client, bridgeAbi, bridge).read('otherChainId')
+  if (rollup !== BigInt(l2Client.chain.id)) {
+    throw new AndeError(
+      'wrong-chain',
+      `The bridge belongs to chain ${rollup}, not ${l2Client.chain.id}. Define the chain from ` +
+        'network.json.',
     )
   }
   if (force || !status) return
