@@ -5,12 +5,10 @@ use ande_batcher::DataChoice;
 use ande_config::{Genesis, NodeConfig};
 use ande_contracts::AndeConsensus;
 use ande_fees::{FeeParams, FeeSchedule};
-use ande_l1::{L1Client, L1Error};
+use ande_l1::{L1Client, L1Error, is_development_chain_id};
 
 use super::risks::is_public_validator;
 
-/// The chain ID of anvil. The Docker testnet settles on it, and its nodes advertise container names.
-pub(super) const ANVIL_CHAIN_ID: u64 = 31_337;
 /// The highest `batchGas` per byte of `batcher.max_data_bytes` at which a full batch has paid its
 /// cost (invariant J3).
 const MAX_BATCH_GAS_PER_BYTE: u64 = 20;
@@ -26,7 +24,11 @@ pub fn coming_fees(schedule: &FeeSchedule) -> impl Iterator<Item = &FeeParams> {
 pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
     let mut warnings = Vec::new();
     let batcher = &config.batcher;
-    if !is_public_validator(config) || config.l1.chain_id == ANVIL_CHAIN_ID || !batcher.enabled {
+    // The nodes of the Docker testnet advertise container names, and so count as public.
+    if !is_public_validator(config)
+        || is_development_chain_id(config.l1.chain_id)
+        || !batcher.enabled
+    {
         return warnings;
     }
     let Ok(Genesis::Evm(genesis, _)) = Genesis::read(config) else { return warnings };

@@ -59,7 +59,7 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
 #[must_use]
 pub fn lacks_beacon(config: &NodeConfig) -> bool {
     (config.keys.validator.is_some() || config.attester.is_some())
-        && config.contracts().is_some_and(|l1| l1.chain_id != fees::ANVIL_CHAIN_ID)
+        && config.contracts().is_some_and(|l1| !ande_l1::is_development_chain_id(l1.chain_id))
         && config.batcher.allows_blobs()
         && config.beacon_urls.is_empty()
 }
