@@ -24,7 +24,8 @@ dpkg-deb --extract "$package" "$root"
 
 # A chain of one node that listens on all addresses, as a validator does. Keys as the unit wants them.
 run() { env -i HOME=/tmp PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot "$root" "$@"; }
-run /usr/bin/ande init cluster --mode raft --block-time 1s --dir /tmp/cluster http://10.0.0.1:8545 >"$ANDE_TRY_DIR/init.log" 2>&1 ||
+run /usr/bin/ande init cluster --mode raft --block-time 1s --chain-id 424242 --fund 0x1111111111111111111111111111111111111111 \
+    --dir /tmp/cluster http://10.0.0.1:8545 >"$ANDE_TRY_DIR/init.log" 2>&1 ||
     { cat "$ANDE_TRY_DIR/init.log" >&2; exit 1; }
 rm -rf "$root/etc/ande"
 mv "$root/tmp/cluster/node-1" "$root/etc/ande"

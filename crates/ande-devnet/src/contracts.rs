@@ -40,6 +40,29 @@ pub struct DeployPlan {
     pub first_era: u32,
 }
 
+impl DeployPlan {
+    /// Returns the parameters of the consensus contract: those of the plan on top of a profile's.
+    #[must_use]
+    pub fn config(
+        &self,
+        mut config: AndeConsensus::ConsensusConfig,
+    ) -> AndeConsensus::ConsensusConfig {
+        config.l2ChainId = self.l2_chain_id;
+        config.l2GenesisHash = self.genesis_hash;
+        config.rotationInterval = self.rotation;
+        config.windowsPerEpoch = self.windows_per_epoch;
+        config.minValidators = self.min_validators;
+        config.autoLaunch = true;
+        if let Some(schedule) = self.mode.contract_schedule() {
+            config.mode = schedule as u8;
+            config.permissioned = true;
+            let QuorumFraction { num, den } = QuorumFraction::MAJORITY;
+            (config.quorumNum, config.quorumDen) = (num, den);
+        }
+        config
+    }
+}
+
 /// Addresses of fresh contracts.
 #[derive(Clone, Copy, Debug)]
 pub struct Contracts {
@@ -69,14 +92,6 @@ const COORDINATOR_STEP: u64 = 2;
 /// Transactions of a deployment.
 pub(crate) const STEPS: u64 = 4;
 
-/// Whether an earlier run of [`deploy`] has fixed the plan.
-///
-/// # Errors
-/// The L1 does not respond.
-pub async fn has_configured(bank: &Account) -> Result<bool> {
-    Ok(bank.nonce().await? > CONFIGURE_STEP)
-}
-
 /// Deploys and configures the contracts with the first transactions of the bank. Its nonce says how
 /// far an earlier run came.
 ///
@@ -98,19 +113,7 @@ pub async fn deploy(bank: &Account, plan: &DeployPlan) -> Result<Contracts> {
     }
     let contract = AndeConsensus::new(consensus, provider.clone());
     if done <= CONFIGURE_STEP {
-        let mut config = contract.config().call().await?;
-        config.l2ChainId = plan.l2_chain_id;
-        config.l2GenesisHash = plan.genesis_hash;
-        config.rotationInterval = plan.rotation;
-        config.windowsPerEpoch = plan.windows_per_epoch;
-        config.minValidators = plan.min_validators;
-        config.autoLaunch = true;
-        if let Some(schedule) = plan.mode.contract_schedule() {
-            config.mode = schedule as u8;
-            config.permissioned = true;
-            let QuorumFraction { num, den } = QuorumFraction::MAJORITY;
-            (config.quorumNum, config.quorumDen) = (num, den);
-        }
+        let config = plan.config(contract.config().call().await?);
         bank.send("configure", contract.configure(config).into_transaction_request()).await?;
     }
     if done <= COORDINATOR_STEP {

@@ -1,20 +1,21 @@
 //! Genesis of a local chain: a geth-format file that the nodes and other Ethereum clients read.
 
 use std::{
+    collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
 };
 
 use alloy::{
-    primitives::{Address, B256, address, keccak256, utils::parse_ether},
+    primitives::{Address, B256, U256, address, keccak256, utils::parse_ether},
     providers::{MULTICALL3_ADDRESS, bindings::IMulticall3},
     signers::local::PrivateKeySigner,
 };
 use ande_execution::{EvmGenesis, NoneGenesis, system_contracts};
 use ande_forks::Fork;
 use clap::ValueEnum;
-use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use serde::{Deserialize, Serialize};
+use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
+use serde::{Deserialize, Serialize, de::IgnoredAny};
 use serde_json::{Map, Value, json};
 
 /// Chain id of local chains.
@@ -167,15 +168,43 @@ fn write(dir: &Path, genesis: &Value) -> Result<B256> {
 }
 
 fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
-    let balance = format!("{:#x}", parse_ether(ACCOUNT_ETHER)?);
-    let mut genesis = empty_genesis(fork, l2_chain_id, gas_limit);
-    let alloc = &mut genesis["alloc"];
-    for index in 0..FUNDED_ACCOUNTS {
-        let address: Address = account_key(index)?.address();
-        alloc[address.to_string()] = json!({ "balance": balance });
+    let balance = parse_ether(ACCOUNT_ETHER)?;
+    Ok(funded_genesis(empty_genesis(fork, l2_chain_id, gas_limit), &public_accounts()?, balance))
+}
+
+/// Returns the accounts that the test genesis funds, whose keys everybody knows.
+fn public_accounts() -> Result<Vec<Address>> {
+    let derived = (0..FUNDED_ACCOUNTS).map(|index| Ok(account_key(index)?.address()));
+    derived.chain(TEST_ACCOUNTS.map(Ok)).collect()
+}
+
+/// Checks that a genesis has nothing of the test genesis, so that it may leave this machine.
+///
+/// # Errors
+/// The genesis funds an account whose key is public, or has the chain ID that all test chains share.
+pub fn reject_test_genesis(text: &str) -> Result<()> {
+    #[derive(Deserialize)]
+    struct Accounts {
+        #[serde(default)]
+        alloc: BTreeMap<Address, IgnoredAny>,
     }
-    for address in TEST_ACCOUNTS {
-        alloc[address.to_string()] = json!({ "balance": balance });
+    let Accounts { alloc } = serde_json::from_str(text)?;
+    if let Some(account) = public_accounts()?.into_iter().find(|it| alloc.contains_key(it)) {
+        bail!("the genesis funds {account}, whose private key is public");
+    }
+    ensure!(
+        EvmGenesis::from_json(text)?.chain_id() != L2_CHAIN_ID,
+        "the genesis has the chain ID {L2_CHAIN_ID} of all test chains, whose transactions anyone \
+         could replay on it"
+    );
+    Ok(())
+}
+
+/// Adds funded accounts, and the contracts that tools expect, to a genesis.
+pub(crate) fn funded_genesis(mut genesis: Value, accounts: &[Address], balance: U256) -> Value {
+    let alloc = &mut genesis["alloc"];
+    for address in accounts {
+        alloc[address.to_string()] = json!({ "balance": format!("{balance:#x}") });
     }
     let helpers = [
         (CREATE2_FACTORY, CREATE2_FACTORY_CODE.to_owned()),
@@ -184,7 +213,7 @@ fn genesis(fork: Fork, l2_chain_id: u64, gas_limit: u64) -> Result<Value> {
     for (address, code) in helpers {
         alloc[address.to_string()] = contract(&code);
     }
-    Ok(genesis)
+    genesis
 }
 
 fn contract(code: &str) -> Value {

@@ -70,17 +70,19 @@ pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use bridge::{BridgeContracts, local_surplus, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate, parse_duration};
-pub use contracts::{Contracts, DeployPlan, deploy, fund, has_configured, register, wei};
+pub use contracts::{Contracts, DeployPlan, deploy, fund, register, wei};
 pub use deployment::{Deployment, Registered};
 pub use fees::Fees;
 pub use genesis::{
     CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
-    account_key, add_accounts, empty_genesis, genesis_file, write_genesis,
+    account_key, add_accounts, empty_genesis, genesis_file, reject_test_genesis, write_genesis,
 };
 pub use interrupts::Interrupts;
 pub use keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};
 pub use load::{Acknowledged, LOAD_SENDERS, Load, LoadCounts, LoadPlan, LoadReport};
-pub use machines::{Machine, MachinesOptions, init_machines};
+pub use machines::{
+    Machine, MachinesOptions, check_cluster_genesis, init_machines, write_cluster_genesis,
+};
 pub use node::Node;
 pub use node_config::NodeSettings;
 pub use observe::Observation;

@@ -1,5 +1,6 @@
 //! Generates the files of a cluster without L1 settlement: one directory per machine.
 
+mod genesis;
 mod listeners;
 
 use std::{
@@ -19,6 +20,7 @@ use reqwest::Url;
 use serde::Serialize;
 use serde_json::Value;
 
+pub use self::genesis::{check_cluster_genesis, write_cluster_genesis};
 use self::listeners::listeners;
 use crate::{
     fees::Fees,
@@ -40,8 +42,6 @@ pub struct MachinesOptions {
     pub genesis: Option<PathBuf>,
     /// A fixed minimum tip or free gas. With `None`, the minimum is the tip that nodes suggest.
     pub fees: Option<Fees>,
-    /// Whether the nodes of a new cluster require a token for the `admin_*` methods.
-    pub admin_token: bool,
     /// JSON-RPC endpoint of each node as the others reach it, in order of leader priority.
     pub endpoints: Vec<Url>,
 }
@@ -117,7 +117,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             file.copy_from(&source)?;
         }
     }
-    let has_token = share_admin_token(&machines, options.admin_token)?;
+    share_admin_token(&machines)?;
     let member = |it: &Machine| {
         (it.signer, it.node_id, it.endpoint.as_str().trim_end_matches('/').to_owned())
     };
@@ -157,7 +157,7 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
             rpc: &listen(its.rpc),
             ws: &listen(its.ws),
             ops: &format!("127.0.0.1:{}", its.ops),
-            admin_token: has_token.then_some(ADMIN_TOKEN_FILE),
+            admin_token: Some(ADMIN_TOKEN_FILE),
             is_public: true,
         }
         .text(&chain, &settings);
@@ -171,28 +171,20 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
     Ok(machines)
 }
 
-/// Gives all machines the same admin token, and returns whether they have one. Creates a token only
-/// for a new cluster, because the scripts of an existing cluster may not send it.
-fn share_admin_token(machines: &[Machine], is_wanted: bool) -> Result<bool> {
+/// Gives all machines the same admin token, which it creates if none of them has one.
+fn share_admin_token(machines: &[Machine]) -> Result<()> {
     let files: Vec<_> = machines.iter().map(|it| it.dir.join(ADMIN_TOKEN_FILE)).collect();
-    let configs: Vec<_> = machines
-        .iter()
-        .filter_map(|it| fs::read_to_string(it.dir.join(CONFIG_FILE)).ok())
-        .collect();
-    let had_token = configs.iter().any(|text| text.contains("\nadmin_token_file"));
-    let first = match (files.iter().find(|file| file.exists()), files.first()) {
-        (Some(existing), _) => existing,
-        (None, Some(new)) if had_token || (is_wanted && configs.is_empty()) => {
-            ande_keys::create_password(new)?;
-            new
-        }
-        (None, _) => return Ok(false),
+    let Some(first) = files.iter().find(|file| file.exists()).or(files.first()) else {
+        return Ok(());
     };
+    if !first.exists() {
+        ande_keys::create_password(first)?;
+    }
     let token = ande_keys::read_admin_token(first)?;
     for file in files.iter().filter(|file| !file.exists()) {
         ande_keys::write_secret(file, &token)?;
     }
-    Ok(true)
+    Ok(())
 }
 
 /// Fails if a member would get new keys, or a node with data would get a different genesis.
@@ -247,7 +239,6 @@ mod tests {
             block_time: Duration::from_millis(500),
             genesis: None,
             fees: None,
-            admin_token: true,
             endpoints: endpoints.iter().map(|url| url.parse().unwrap()).collect(),
         }
     }
@@ -344,7 +335,7 @@ mod tests {
             fs::write(&it.file, text.replace("admin_token_file", "#")).unwrap();
         }
         assert_eq!((ports.len(), tokens.len()), (12, 1), "{ports:?}");
-        assert!(make().iter().all(|it| it.admin_token_file.is_none()));
+        assert!(make().iter().all(|it| it.admin_token_file.is_some()));
     }
 
     #[test]

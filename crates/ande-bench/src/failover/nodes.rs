@@ -33,7 +33,6 @@ impl System for Nodes {
                 block_time: self.block_time,
                 genesis: None,
                 fees: None,
-                admin_token: false,
                 endpoints: Host::ALL.into_iter().map(endpoint).collect::<Result<_, _>>()?,
             },
         )?;

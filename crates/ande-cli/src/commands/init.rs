@@ -2,6 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use alloy::primitives::Address;
 use ande_devnet::{
     ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, PORTAL_MISSING, Testnet,
     TestnetContracts, TestnetOptions, parse_duration,
@@ -15,7 +16,10 @@ use super::{
     init_follower::FollowerOptions,
     join::{AttesterOptions, Joined, ValidatorOptions},
 };
-use crate::output::{Output, note};
+use crate::{
+    address::parse_address,
+    output::{Output, note},
+};
 
 /// Default UID and GID of the containers.
 const CONTAINER_USER: u32 = 10_001;
@@ -55,11 +59,11 @@ pub(crate) enum InitCommand {
     /// Generate configuration and keys for a cluster without L1 settlement
     ///
     /// Writes one directory per node; copy each directory to its machine. A second run keeps the
-    /// keys, and saves a node.toml that differs as node.toml.old. The nodes of a new cluster share
+    /// keys, and saves a node.toml that differs as node.toml.old. The nodes share
     /// the admin token in admin.token. In mode rotating, an idle chain makes empty blocks at the
     /// block time, so that the leader changes on time.
     #[command(after_help = "Examples:\n  \
-        ande init cluster --mode raft --genesis genesis.json http://10.0.0.1:8545 \
+        ande init cluster --mode raft --chain-id 424242 --fund 0x5c50... http://10.0.0.1:8545 \
         http://10.0.0.2:8545 http://10.0.0.3:8545\n  \
         ande init cluster --mode health --dir trial http://127.0.0.1:8545 http://127.0.0.1:8547 \
         http://127.0.0.1:8549")]
@@ -67,7 +71,7 @@ pub(crate) enum InitCommand {
     /// Generate the configuration for a follower (RPC node), which needs no stake
     #[command(after_help = "Examples:\n  \
         ande init follower --network network.json --l1-rpc https://l1.example\n  \
-        ande init follower https://validator.example:8545 --l1-rpc https://l1.example\n  \
+        ande init follower https://validator.example:8545 --consensus 0x5FbD... --l1-rpc https://l1.example\n  \
         ande-node --config follower/node.toml")]
     Follower(FollowerOptions),
     /// Deploy a testnet's contracts on a fresh anvil and register its validators
@@ -124,8 +128,15 @@ pub(crate) struct ClusterOptions {
     /// Output directory; created if missing
     #[arg(long, value_name = "DIR", default_value = "cluster")]
     dir: PathBuf,
-    /// Genesis file in geth's format [default: a test genesis whose account keys are public]
-    #[arg(long, value_name = "FILE")]
+    /// Chain ID of a new genesis; choose one that chainlist.org does not list
+    #[arg(long, value_name = "ID", requires = "fund", value_parser = clap::value_parser!(u64).range(1..))]
+    chain_id: Option<u64>,
+    /// Account that gets 1,000,000 ether in the new genesis; repeatable
+    #[arg(long, value_name = "ADDRESS", requires = "chain_id", value_parser = parse_address)]
+    fund: Vec<Address>,
+    /// Genesis file in geth's format, instead of --chain-id and --fund. If all endpoints are
+    /// loopback addresses, the default is a test genesis whose account keys are public
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["chain_id", "fund"])]
     genesis: Option<PathBuf>,
     /// Block time under load, for example 500ms
     #[arg(long, default_value = "2s", value_parser = parse_duration)]
@@ -229,21 +240,25 @@ impl ClusterOptions {
             self.block_time >= MIN_BLOCK_TIME,
             "--block-time must be at least {MIN_BLOCK_TIME:?}"
         );
-        if self.genesis.is_none() {
-            note(match self.dir.join("node-1").exists() {
-                true => "no --genesis: keeping the genesis of node-1",
-                false => "no --genesis: using a test genesis whose account keys are public",
-            });
-        }
         let options = MachinesOptions {
             mode: self.mode,
             rotation: self.rotation,
             block_time: self.block_time,
             genesis: self.genesis,
             fees: self.fees,
-            admin_token: true,
             endpoints: self.endpoints,
         };
+        if let Some(chain_id) = self.chain_id {
+            ande_devnet::write_cluster_genesis(&self.dir, &options, chain_id, &self.fund)?;
+        }
+        ande_devnet::check_cluster_genesis(&self.dir, &options)?;
+        match (&options.genesis, self.dir.join("node-1").exists(), self.chain_id) {
+            (None, true, _) => note("no --genesis: keeping the genesis of node-1"),
+            (None, false, None) if !ande_devnet::genesis_file(&self.dir).exists() => {
+                note("no --genesis: using a test genesis whose account keys are public");
+            }
+            _ => {}
+        }
         ande_devnet::init_machines(&self.dir, &options)
     }
 }

@@ -75,7 +75,7 @@ fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
         edit(&mut genesis);
         std::fs::write(&file, genesis.to_string()).unwrap();
         let [file, path] = [&file, &out].map(|it| it.to_str().unwrap());
-        let words = ["bridge", "genesis", file, "--bridge", &address, "--l1-chain-id", "1"];
+        let words = ["bridge", "genesis", file, "--bridge", &address, "--l1-chain-id", "31337"];
         let (ok, _, notes) = ande(&[&words[..], &["--out", path], more].concat());
         let made = if ok { read(&out) } else { Value::Null };
         assert_eq!(std::fs::remove_file(&out).is_ok(), ok);

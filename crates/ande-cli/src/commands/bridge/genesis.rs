@@ -49,6 +49,12 @@ impl GenesisArgs {
         let (text, fees) = self.complete(&text, link).wrap_err_with(name)?;
         let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
         check_link(self.bridge, self.l1_chain_id, genesis.chain_id())?;
+        if !ande_l1::is_development_chain_id(self.l1_chain_id) {
+            ande_devnet::reject_test_genesis(&text).wrap_err(
+                "a bridge to a public L1 needs a genesis with its own chain ID and without test \
+                 accounts, which could withdraw what others deposit",
+            )?;
+        }
         File::create_new(&self.out)
             .and_then(|mut file| file.write_all(text.as_bytes()))
             .wrap_err_with(|| format!("cannot write {}", self.out.display()))?;

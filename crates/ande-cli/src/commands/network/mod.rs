@@ -24,6 +24,7 @@ mod l1;
 mod launch;
 mod plan;
 mod rehearsal;
+pub(super) mod running_chain;
 mod source;
 mod spec;
 mod sponsor;

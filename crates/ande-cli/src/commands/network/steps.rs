@@ -88,7 +88,12 @@ impl Step {
         self.contracts.first().filter(|_| self.to == Some(CREATE2_FACTORY)).map(|it| it.address)
     }
 
-    fn create(name: &'static str, address: Address, code: &[u8], arguments: Vec<u8>) -> Self {
+    pub(super) fn create(
+        name: &'static str,
+        address: Address,
+        code: &[u8],
+        arguments: Vec<u8>,
+    ) -> Self {
         Self {
             title: format!("deploy {name}"),
             to: None,
@@ -114,11 +119,16 @@ impl Step {
     }
 
     /// Calls the consensus contract as its owner, during the timelock's set-up phase.
-    fn set_up(title: &str, at: &Addresses, calls: Vec<Vec<u8>>, is_last: bool) -> Self {
+    fn set_up(
+        title: &str,
+        (timelock, consensus): (Address, Address),
+        calls: Vec<Vec<u8>>,
+        is_last: bool,
+    ) -> Self {
         let calls = calls.into_iter().map(Bytes::from).collect();
-        let call = AndeTimelock::runSetUpCall { target: at.consensus, calls, isLast: is_last };
+        let call = AndeTimelock::runSetUpCall { target: consensus, calls, isLast: is_last };
         let input = call.abi_encode().into();
-        Self { title: title.to_owned(), to: Some(at.timelock), input, contracts: Vec::new() }
+        Self { title: title.to_owned(), to: Some(timelock), input, contracts: Vec::new() }
     }
 }
 
@@ -130,17 +140,27 @@ pub(super) fn executors(spec: &Spec) -> Vec<Address> {
 
 /// Returns the steps up to the consensus contract, whose profile the later steps need.
 pub(super) fn up_to_consensus(spec: &Spec, at: &Addresses) -> Result<Vec<Step>> {
-    let mut steps = Vec::new();
-    if let Token::New { name, symbol, grants } = &spec.token {
-        let arguments = (name.clone(), symbol.clone(), grants.clone()).abi_encode_params();
-        steps.push(Step::create(STAKE_TOKEN.name, at.token, &STAKE_TOKEN.bytes()?, arguments));
-    }
     let roles = (spec.owner.delay, spec.owner.proposers.clone(), executors(spec));
-    let token_and_owner = (at.token, at.timelock).abi_encode_params();
+    token_timelock_consensus(&spec.token, roles, [at.token, at.timelock, at.consensus])
+}
+
+/// Returns the steps that deploy these three contracts. `roles` are the timelock's delay, proposers
+/// and executors.
+pub(super) fn token_timelock_consensus(
+    stake_token: &Token,
+    roles: (u64, Vec<Address>, Vec<Address>),
+    [token, timelock, consensus]: [Address; 3],
+) -> Result<Vec<Step>> {
+    let mut steps = Vec::new();
+    if let Token::New { name, symbol, grants } = stake_token {
+        let arguments = (name.clone(), symbol.clone(), grants.clone()).abi_encode_params();
+        steps.push(Step::create(STAKE_TOKEN.name, token, &STAKE_TOKEN.bytes()?, arguments));
+    }
+    let token_and_owner = (token, timelock).abi_encode_params();
     steps.extend([
-        Step::create(TIMELOCK.name, at.timelock, &TIMELOCK.bytes()?, roles.abi_encode_params()),
+        Step::create(TIMELOCK.name, timelock, &TIMELOCK.bytes()?, roles.abi_encode_params()),
         Step::create_shared(EXTENSION.name, &EXTENSION.bytes()?, MAINNET_FLOORS.abi_encode()),
-        Step::create(CONSENSUS.name, at.consensus, &CONSENSUS.bytes()?, token_and_owner)
+        Step::create(CONSENSUS.name, consensus, &CONSENSUS.bytes()?, token_and_owner)
             .with_inner("EcdsaQuorumVerifier", Vec::new()),
     ]);
     Ok(steps)
@@ -170,25 +190,14 @@ pub(super) fn after_consensus(
     at: &Addresses,
     config: &ConsensusConfig,
 ) -> Result<Vec<Step>> {
-    let configure = AndeConsensus::configureCall { config_: config.clone() }.abi_encode();
-    let bind = AndeConsensus::setCoordinatorCall { coordinator_: at.coordinator }.abi_encode();
-    // Nobody can register or pause before the last step, which also ends the deployer's power.
-    let mut open = vec![AndeConsensus::setGuardianCall::new((spec.owner.guardian,)).abi_encode()];
-    let owners = spec.validators.owners.iter();
-    open.extend(owners.map(|it| AndeConsensus::setAllowedCall::new((*it, true)).abi_encode()));
-    let consensus = || at.consensus.abi_encode();
-    let mut steps = vec![
-        Step::set_up("set the parameters and the genesis hash", at, vec![configure], false),
-        Step::create_shared(DUTIES.name, &DUTIES.bytes()?, Vec::new())
-            .with_inner("ConsensusGovernance", Vec::new()),
-        Step::create(
-            "AndeSequencerCoordinator",
-            at.coordinator,
-            &AndeSequencerCoordinator::BYTECODE,
-            consensus(),
-        ),
-        Step::set_up("bind the coordinator", at, vec![bind], false),
-    ];
+    let (owned, consensus) = ((at.timelock, at.consensus), || at.consensus.abi_encode());
+    let coordinator = Step::create(
+        "AndeSequencerCoordinator",
+        at.coordinator,
+        &AndeSequencerCoordinator::BYTECODE,
+        consensus(),
+    );
+    let mut steps = Vec::from(configure_and_bind(owned, config, coordinator)?);
     steps.extend(spec.bridge.iter().flat_map(|bridge| of_bridge(spec, bridge, at)));
     steps.extend([
         Step::create("AndeRewards", at.rewards, &AndeRewards::BYTECODE, consensus()),
@@ -211,9 +220,36 @@ pub(super) fn after_consensus(
             (at.consensus, spec.sponsor.clone()).abi_encode_params(),
         ),
         Step::create_shared("AndePoolFactory", &AndePoolFactory::BYTECODE, Vec::new()),
-        Step::set_up("set the guardian, allow the validators, end the set-up", at, open, true),
+        end_set_up(owned, spec.owner.guardian, &spec.validators.owners),
     ]);
     Ok(steps)
+}
+
+/// Returns the steps that set the parameters, and deploy and bind the coordinator. `owned` is the
+/// timelock and its consensus contract.
+pub(super) fn configure_and_bind(
+    owned: (Address, Address),
+    config: &ConsensusConfig,
+    coordinator: Step,
+) -> Result<[Step; 4]> {
+    let configure = AndeConsensus::configureCall { config_: config.clone() }.abi_encode();
+    let bind = AndeConsensus::setCoordinatorCall::new((coordinator.contracts[0].address,));
+    Ok([
+        Step::set_up("set the parameters and the genesis hash", owned, vec![configure], false),
+        Step::create_shared(DUTIES.name, &DUTIES.bytes()?, Vec::new())
+            .with_inner("ConsensusGovernance", Vec::new()),
+        coordinator,
+        Step::set_up("bind the coordinator", owned, vec![bind.abi_encode()], false),
+    ])
+}
+
+/// Returns the last step. Nobody can register or pause before it, and it ends the deployer's power.
+pub(super) fn end_set_up(owned: (Address, Address), guardian: Address, owners: &[Address]) -> Step {
+    let mut open = vec![AndeConsensus::setGuardianCall::new((guardian,)).abi_encode()];
+    open.extend(
+        owners.iter().map(|it| AndeConsensus::setAllowedCall::new((*it, true)).abi_encode()),
+    );
+    Step::set_up("set the guardian, allow the validators, end the set-up", owned, open, true)
 }
 
 fn of_bridge(spec: &Spec, bridge: &Bridge, at: &Addresses) -> [Step; 3] {

@@ -9,7 +9,7 @@ use alloy::{
     sol_types::SolError as _,
 };
 use ande_contracts::{AndeBridge, AndeToken};
-use ande_devnet::{Account, BANK_KEY, Executor, L2_CHAIN_ID, fund, wait_until, wei, write_genesis};
+use ande_devnet::{Account, BANK_KEY, Fork, LOCAL_GAS_LIMIT, empty_genesis, fund, wait_until, wei};
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{Result, ensure};
 
@@ -37,8 +37,8 @@ impl Reader {
         fund(&bank, deployed.token, key.address(), 10_000).await?;
         bank.send_ether(deployer.address(), wei(1)).await?;
         contracts(&dir)?;
-        write_genesis(&dir, Executor::Evm, L2_CHAIN_ID)?;
-        fs::rename(dir.join("genesis.json"), dir.join("plain.json"))?;
+        let plain = empty_genesis(Fork::LATEST, 424_242, LOCAL_GAS_LIMIT);
+        fs::write(dir.join("plain.json"), plain.to_string())?;
         let variables = [
             ("L1", l1),
             ("L2", cluster.node(0)?.rpc_url()),

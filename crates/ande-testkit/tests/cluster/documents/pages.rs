@@ -173,6 +173,7 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
     Ok(BTreeMap::from([
         ("ETH_KEYSTORE", keystore.join("me").display().to_string()),
         ("ETH_PASSWORD", password.display().to_string()),
+        ("ME", newcomer.address().to_string()),
         ("L1", l1.clone()),
         ("ETH_RPC_URL", l1),
         ("CONSENSUS", addresses.consensus.to_string()),

@@ -6,10 +6,10 @@ use alloy::{
 };
 use ande_config::{ClusterConfig, ClusterMember, NodeConfig};
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
-use ande_devnet::{Account, Contracts, DeployPlan, deploy, has_configured};
+use ande_devnet::{Account, Contracts, DeployPlan};
 use eyre::{Context as _, Result, ensure};
 
-use super::Settle;
+use super::{Settle, profile::Profile};
 use crate::{
     deployment::signer,
     send::{Call, send},
@@ -22,7 +22,7 @@ impl Settle {
         &self,
         config: &NodeConfig,
         last: &ClusterConfig,
-        owner: &Account,
+        (owner, profile): (&Account, Profile),
         latest: u64,
     ) -> Result<()> {
         let plan = DeployPlan {
@@ -35,12 +35,15 @@ impl Settle {
             first_height: self.first_height(config, latest)?,
             first_era: last.era.0 + ande_membership::ERA_ROOM,
         };
-        if !has_configured(owner).await? {
+        // The coordinator fixes the plan.
+        let (_, coordinator) = profile.addresses(owner.address());
+        if owner.provider().get_code_at(coordinator).await?.is_empty() {
             let obstacles = self.obstacles(config, last, latest).await;
             let reasons: Vec<_> = obstacles.iter().map(|error| format!("{error:#}")).collect();
             ensure!(reasons.is_empty(), "{}", reasons.join("\n"));
         }
-        deploy(owner, &plan).await.map(|_| ())
+        let members: Vec<_> = last.members.iter().map(|member| member.signer).collect();
+        profile.deploy(owner, &plan, &members).await
     }
 
     /// Gives each unregistered member the permission, stake and ether it needs to register.

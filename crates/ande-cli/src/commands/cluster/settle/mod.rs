@@ -3,8 +3,11 @@
 mod checks;
 mod contracts;
 mod plan;
+mod profile;
 
 use std::{
+    fs,
+    os::unix::fs::PermissionsExt as _,
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -26,6 +29,7 @@ use url::Url;
 use self::{
     checks::{check_bridge, check_genesis, check_history, check_order},
     plan::{lines, steps},
+    profile::Profile,
 };
 use super::{
     members::{local_provider, rpc, voters},
@@ -58,8 +62,8 @@ pub(crate) struct Settle {
     /// L1 JSON-RPC endpoint
     #[arg(long, value_name = "URL")]
     l1_rpc: Url,
-    /// Key file of an unused, funded L1 account, which deploys and owns the contracts and gives
-    /// each member its stake and ether
+    /// Key file of an unused, funded L1 account, which deploys the contracts and gives each member
+    /// its stake and ether. Unless L1 is a development chain, it governs through a 48-hour timelock
     #[arg(long, value_name = "FILE", required_unless_present = "consensus")]
     owner_key: Option<PathBuf>,
     /// Address of the consensus contract that this command deployed on another machine
@@ -138,8 +142,9 @@ impl Settle {
         let owner = self.owner_key.as_deref().map(read_validator_key).transpose()?;
         let owner =
             owner.map(|key| Account::new(self.l1_rpc.as_str(), signer(&key))).transpose()?;
+        let profile = Profile::of(&self.l1_rpc).await?;
         let configured = config.later_contract.as_ref().map(|later| later.l1.consensus);
-        let made = owner.as_ref().map(|owner| Contracts::first_of(owner.address()).0);
+        let made = owner.as_ref().map(|owner| profile.addresses(owner.address()).0);
         let consensus = made.or(self.consensus).or(configured);
         let consensus = consensus.wrap_err("no contract address: pass --consensus")?;
         ensure!(
@@ -148,7 +153,7 @@ impl Settle {
             self.config.path.display()
         );
         if let Some(owner) = &owner {
-            self.make_contracts(&config, &last, owner, latest).await?;
+            self.make_contracts(&config, &last, (owner, profile), latest).await?;
         }
         let (contracts, first) = self.find(&config, &last, consensus, latest).await?;
         if let Some(owner) = &owner {
@@ -188,7 +193,11 @@ impl Settle {
         last: &ClusterConfig,
         latest: u64,
     ) -> Vec<Report> {
-        let mut checks = vec![self.check_order(config, last, &[]), self.check_l1(config).await];
+        let mut checks = vec![
+            self.check_order(config, last, &[]),
+            self.check_l1(config).await,
+            self.check_wait(config, latest).await,
+        ];
         if !self.allow_missing_history && latest > 0 {
             // Standby members keep blocks too.
             let all = config.clusters.last().unwrap_or(last);
@@ -259,6 +268,13 @@ impl Settle {
         )
     }
 
+    /// Rejects an `--in` that would let anyone halt the contracts before their first batch.
+    async fn check_wait(&self, config: &NodeConfig, latest: u64) -> Result<()> {
+        let blocks = self.first_height(config, latest)? - latest;
+        let heartbeat = config.chain.heartbeat.max(config.chain.block_time);
+        Profile::of(&self.l1_rpc).await?.check_wait(blocks, heartbeat)
+    }
+
     /// Returns the first epoch boundary that the chain cannot reach within `--in`.
     fn first_height(&self, config: &NodeConfig, latest: u64) -> Result<u64> {
         let epoch = self.epoch_blocks();
@@ -300,6 +316,11 @@ impl Settle {
             ande_config::load(draft, &Overrides::default())?;
             Ok(())
         };
+        // Other users must not read the endpoint's API key.
+        if ande_keys::without_secrets(self.l1_rpc.as_str()) != self.l1_rpc.as_str() {
+            let mode = fs::metadata(file).wrap_err_with(doing)?.permissions().mode() & !0o007;
+            fs::set_permissions(file, fs::Permissions::from_mode(mode)).wrap_err_with(doing)?;
+        }
         replace_text(file, &text, check).wrap_err_with(doing)
     }
 }

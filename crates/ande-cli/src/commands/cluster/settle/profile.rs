@@ -1,0 +1,131 @@
+//! Chooses between the test and the production contracts.
+
+use std::time::Duration;
+
+use alloy::primitives::Address;
+use ande_devnet::{Account, Contracts, DeployPlan};
+use eyre::{Context as _, Result, ensure};
+use humantime::format_duration;
+use url::Url;
+
+use crate::{commands::network::running_chain, deployment::provider};
+
+const DAY: Duration = Duration::from_secs(86_400);
+/// Time for the first batch to be cut, signed and included once the contracts have taken over.
+const FIRST_BATCH_TIME: Duration = Duration::from_secs(3_600);
+
+/// The variant of the consensus contract.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Profile {
+    /// `AndeConsensus`: the owner's key acts at once, and evidence expires after a day.
+    Test,
+    /// `AndeConsensusMainnet`, owned by a timelock.
+    Production,
+}
+
+impl Profile {
+    /// Returns the test profile only for a development chain.
+    pub(super) async fn of(l1_rpc: &Url) -> Result<Self> {
+        let is_development = ande_l1::is_development_chain(&provider(l1_rpc)?).await;
+        let is_development = is_development.wrap_err("the L1 endpoint does not respond")?;
+        Ok(if is_development { Self::Test } else { Self::Production })
+    }
+
+    /// Returns the addresses of the consensus contract and the coordinator that `owner` deploys.
+    pub(super) fn addresses(self, owner: Address) -> (Address, Address) {
+        match self {
+            Self::Test => Contracts::first_of(owner),
+            Self::Production => running_chain::addresses(owner),
+        }
+    }
+
+    /// Deploys the contracts, or resumes an interrupted deployment.
+    pub(super) async fn deploy(
+        self,
+        owner: &Account,
+        plan: &DeployPlan,
+        members: &[Address],
+    ) -> Result<()> {
+        match self {
+            Self::Test => ande_devnet::deploy(owner, plan).await.map(drop),
+            Self::Production => running_chain::deploy(owner, plan, members).await,
+        }
+    }
+
+    /// The contract's `haltTimeout`, which is needed before the contract exists.
+    fn halt_timeout(self) -> Duration {
+        match self {
+            Self::Test => DAY,
+            Self::Production => 7 * DAY,
+        }
+    }
+
+    /// Requires that an idle chain, which makes a block per `heartbeat`, makes `blocks` and posts a
+    /// batch before anyone can halt the contracts. The halt timeout runs from their launch.
+    pub(super) fn check_wait(self, blocks: u64, heartbeat: Duration) -> Result<()> {
+        let wait = heartbeat.saturating_mul(u32::try_from(blocks).unwrap_or(u32::MAX));
+        ensure!(
+            wait <= self.halt_timeout() - FIRST_BATCH_TIME,
+            "an idle chain needs {} to reach the contracts' first height, but anyone can halt them \
+             after {} without a batch: lower --in or --windows-per-epoch",
+            format_duration(wait),
+            format_duration(self.halt_timeout())
+        );
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy::{primitives::B256, signers::local::PrivateKeySigner};
+    use ande_config::Mode;
+    use ande_contracts::AndeConsensus;
+    use ande_devnet::wei;
+    use ande_l1::test_support::Anvil;
+
+    use super::*;
+
+    #[test]
+    fn an_idle_chain_must_post_before_the_halt_timeout() {
+        // Six hours at the default block time of two seconds.
+        let check = |profile: Profile, blocks| profile.check_wait(blocks, Duration::from_secs(10));
+        let error = check(Profile::Test, 10_800).unwrap_err().to_string();
+        assert!(error.contains("needs 1day 6h") && error.contains("lower --in"), "{error}");
+        check(Profile::Production, 10_800).unwrap();
+        assert!(check(Profile::Production, 7 * 8_640).is_err());
+    }
+
+    #[tokio::test]
+    async fn each_profile_deploys_once_and_has_the_expected_halt_timeout() {
+        let anvil = Anvil::start().await;
+        let bank = Account::bank(anvil.url().as_str()).unwrap();
+        let plan = DeployPlan {
+            l2_chain_id: 424_242,
+            genesis_hash: B256::repeat_byte(1),
+            rotation: 10,
+            windows_per_epoch: 10,
+            min_validators: 1,
+            mode: Mode::Raft,
+            first_height: 200,
+            first_era: 5,
+        };
+        let members = [Address::repeat_byte(2)];
+        // The second production deployment finds the parts that all deployments share.
+        for profile in [Profile::Production, Profile::Production, Profile::Test] {
+            let owner = Account::new(anvil.url().as_str(), PrivateKeySigner::random()).unwrap();
+            bank.send_ether(owner.address(), wei(10)).await.unwrap();
+            profile.deploy(&owner, &plan, &members).await.unwrap();
+            let sent = owner.nonce().await.unwrap();
+            profile.deploy(&owner, &plan, &members).await.unwrap();
+            assert_eq!(owner.nonce().await.unwrap(), sent);
+
+            let (consensus, coordinator) = profile.addresses(owner.address());
+            let consensus = AndeConsensus::new(consensus, owner.provider());
+            assert_eq!(consensus.coordinator().call().await.unwrap(), coordinator);
+            let config = consensus.config().call().await.unwrap();
+            assert_eq!(u64::from(config.haltTimeout), profile.halt_timeout().as_secs());
+        }
+        let used = Profile::Production.deploy(&bank, &plan, &members).await.unwrap_err();
+        assert!(used.to_string().contains("unused owner key"), "{used}");
+    }
+}
