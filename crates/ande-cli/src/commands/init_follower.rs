@@ -11,7 +11,7 @@ use url::Url;
 use super::join::{Endpoints, Joined, Role, Source, join, urls};
 use crate::{
     nodes::{Settlement, ask_one},
-    output::{Output, note, plain},
+    output::{Output, plain},
 };
 
 /// Timeout for downloading the genesis.
@@ -26,6 +26,11 @@ pub(crate) struct FollowerOptions {
     /// The chain's network.json, as a path or a URL, instead of a node
     #[arg(long, value_name = "FILE_OR_URL", conflicts_with_all = ["node", "finality_depth"])]
     network: Option<Source>,
+    /// Address of the AndeConsensus contract as the chain's operators publish it. A node's URL needs
+    /// this, unless L1 is a development chain
+    #[arg(long, value_name = "ADDRESS", value_parser = crate::address::parse_address)]
+    #[arg(conflicts_with = "network")]
+    consensus: Option<alloy::primitives::Address>,
     #[command(flatten)]
     endpoints: Endpoints,
     /// Output directory; created if missing
@@ -70,6 +75,22 @@ impl FollowerOptions {
             ));
         };
         let Settlement { chain_id, consensus, coordinator, .. } = l1;
+        // Other commands send stake to the contract that this configuration names.
+        match (self.consensus, self.endpoints.l1_rpc.first()) {
+            (Some(own), _) => ensure!(
+                own == consensus,
+                "{node} names the consensus contract {consensus} instead of {own}; use another node"
+            ),
+            (None, l1_rpc) => {
+                let l1 = crate::deployment::provider(l1_rpc.wrap_err("pass --l1-rpc")?)?;
+                let is_development = ande_l1::is_development_chain(&l1).await;
+                ensure!(
+                    is_development.wrap_err("the L1 endpoint does not respond")?,
+                    "a dishonest node could name its own contracts: pass --network instead of its \
+                     URL, or add --consensus"
+                );
+            }
+        }
         let file = self.dir.join("node.toml");
         ensure!(!file.exists(), "{} already exists", file.display());
         let genesis = node.join("/genesis.json")?;
@@ -113,7 +134,6 @@ coordinator = "{coordinator}"
         self.endpoints.note_secrets(&file);
         ande_config::load(&file, &Overrides::default())
             .wrap_err("the node's responses do not give a valid configuration")?;
-        note("compare these contract addresses with the ones that the chain's operators publish");
         Ok(Follower {
             config: file,
             l2_chain_id: chain.l2_chain_id,

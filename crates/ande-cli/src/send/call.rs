@@ -20,6 +20,8 @@ pub(crate) struct Call {
     signature: Option<&'static str>,
     /// The gas limit, if it must not be estimated.
     gas: Option<u64>,
+    /// The chain ID to sign for, if the endpoint must not choose it.
+    chain_id: Option<u64>,
 }
 
 impl Call {
@@ -30,7 +32,7 @@ impl Call {
 
     /// Describes a call whose calldata is already encoded.
     pub(crate) const fn raw(to: Address, input: Bytes) -> Self {
-        Self { to, input, value: U256::ZERO, signature: None, gas: None }
+        Self { to, input, value: U256::ZERO, signature: None, gas: None, chain_id: None }
     }
 
     /// Sends `value` wei with the call.
@@ -43,9 +45,16 @@ impl Call {
         Self { gas: Some(gas), ..self }
     }
 
+    /// Fixes the chain ID. A rollup node that claimed the ID of another chain would otherwise get a
+    /// signature that spends the account's ether there.
+    pub(crate) fn chain_id(self, chain_id: u64) -> Self {
+        Self { chain_id: Some(chain_id), ..self }
+    }
+
     /// Formats the `cast send` command, without a key.
     pub(crate) fn cast(&self, url: &Url) -> String {
-        format!("cast send {} --rpc-url {}", self.cast_arguments(), quoted(url.as_str()))
+        let chain = self.chain_id.map(|id| format!(" --chain {id}")).unwrap_or_default();
+        format!("cast send {}{chain} --rpc-url {}", self.cast_arguments(), quoted(url.as_str()))
     }
 
     /// Formats the contract, the function and its arguments as `cast send` takes them.
@@ -58,7 +67,11 @@ impl Call {
     }
 
     pub(super) fn request(&self, from: Address) -> TransactionRequest {
-        let request = TransactionRequest { gas: self.gas, ..TransactionRequest::default() };
+        let request = TransactionRequest {
+            gas: self.gas,
+            chain_id: self.chain_id,
+            ..TransactionRequest::default()
+        };
         request.from(from).to(self.to).input(self.input.clone().into()).value(self.value)
     }
 

@@ -13,6 +13,7 @@ mod network;
 mod offline;
 mod owner;
 mod pool;
+mod public_networks;
 mod safe;
 mod status;
 mod validator;

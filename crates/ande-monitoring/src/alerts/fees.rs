@@ -3,8 +3,8 @@
 use crate::{Alert, Case, Severity::*};
 
 const SHOW_FEES: &str = "ande fees --node $OPS";
-const SPONSOR: &str = "Give the fund ether on the rollup: `ande fees sponsor 1 --node $RPC --key \
-                       my.key`. The fund never returns it.";
+const SPONSOR: &str = "Give the fund ether on the rollup: `ande fees sponsor 1 --network \
+                       network.json --node $RPC --key my.key`. The fund never returns it.";
 
 pub(super) const ALERTS: &[Alert] = &[
     Alert {
@@ -92,7 +92,8 @@ pub(super) const ALERTS: &[Alert] = &[
                   is deployed.",
         look: &[SHOW_FEES],
         act: &[
-            "Deploy the fund from any account: `ande fees deploy --node $RPC --key my.key`. If \
+            "Deploy the fund from any account: `ande fees deploy --network network.json --node \
+             $RPC --key my.key`. If \
              the scheduled time has passed, fees apply from the next block.",
         ],
         hides: &[],

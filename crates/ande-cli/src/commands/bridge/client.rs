@@ -1,4 +1,4 @@
-//! Finds the L1 bridge and the L2 gate through a rollup node.
+//! Connects to the L1 bridge and the L2 gate.
 
 use alloy::{
     contract::Error as CallError,
@@ -11,13 +11,15 @@ use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use url::Url;
 
+use super::trust::TrustedBridge;
+
 /// JSON-RPC error code for pruned history (EIP-4444).
 pub(super) const PRUNED: i64 = 4444;
 
-/// The L2 and L1 endpoints.
+/// The L2 and L1 endpoints, and the bridge between them.
 #[derive(Debug, Args)]
 pub(super) struct Endpoints {
-    /// JSON-RPC endpoint of a rollup node that you trust; the bridge address is read from it
+    /// JSON-RPC endpoint of a rollup node
     #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
     pub(super) node: Url,
     /// L1 JSON-RPC endpoint
@@ -29,6 +31,8 @@ pub(super) struct Endpoints {
         default_value = "http://127.0.0.1:18545"
     )]
     pub(super) l1_rpc: Url,
+    #[command(flatten)]
+    pub(super) trusted: TrustedBridge,
 }
 
 pub(super) struct BridgeClient {
@@ -37,9 +41,27 @@ pub(super) struct BridgeClient {
 }
 
 impl Endpoints {
-    /// Connects to both chains and checks that the L1 is the one the gate names.
+    /// Connects to both chains for reading. Unless the user names the bridge, the node does.
     pub(super) async fn open(&self) -> Result<BridgeClient> {
-        let Self { node, l1_rpc } = self;
+        Ok(self.connect().await?.0)
+    }
+
+    /// Connects to both chains for sending. The node may name the bridge only on a development L1.
+    pub(super) async fn open_to_send(&self) -> Result<BridgeClient> {
+        let (client, is_trusted) = self.connect().await?;
+        ensure!(
+            is_trusted || ande_l1::is_development_chain(client.bridge.provider()).await?,
+            "only the rollup node names the bridge, and a dishonest node could name a contract \
+             that keeps your funds: pass the chain's network.json with --network, or the bridge's \
+             address with --bridge"
+        );
+        Ok(client)
+    }
+
+    /// Checks that the gate names this L1 and the user's bridge. Also returns whether the user
+    /// names a bridge.
+    async fn connect(&self) -> Result<(BridgeClient, bool)> {
+        let Self { node, l1_rpc, trusted } = self;
         let [l2, l1] = [crate::deployment::provider(node)?, crate::deployment::provider(l1_rpc)?];
         let code = l2.get_code_at(GATE).await;
         let code = code.wrap_err_with(|| {
@@ -57,15 +79,28 @@ impl Endpoints {
         let wanted = gate.otherChainId().call().await?;
         ensure!(got == wanted, "the bridge is on chain {wanted}, but --l1-rpc serves chain {got}");
         let bridge = gate.bridge().call().await?;
+        let trusted = trusted.address(got).await?;
+        if let Some(trusted) = trusted {
+            ensure!(
+                bridge == trusted,
+                "the node at {node} names the bridge {bridge} instead of {trusted}, so it serves \
+                 another chain or is dishonest; pass another --node"
+            );
+        }
         ensure!(
             !l1.get_code_at(bridge).await?.is_empty(),
             "the genesis names the bridge {bridge}, but L1 has no contract at that address"
         );
-        Ok(BridgeClient { bridge: AndeBridgeInstance::new(bridge, l1), gate })
+        Ok((BridgeClient { bridge: AndeBridgeInstance::new(bridge, l1), gate }, trusted.is_some()))
     }
 }
 
 impl BridgeClient {
+    /// Returns the rollup's chain ID as L1 has it, for signing transactions on the rollup.
+    pub(super) async fn l2_chain_id(&self) -> Result<u64> {
+        Ok(self.bridge.otherChainId().call().await?)
+    }
+
     /// Returns the timestamp of the latest L1 block.
     pub(super) async fn l1_time(&self) -> Result<u64> {
         let block = self.bridge.provider().get_block(BlockId::latest()).await?;

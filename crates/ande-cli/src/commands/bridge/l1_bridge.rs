@@ -16,8 +16,8 @@ use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-use super::client::Endpoints;
-use crate::{address::parse_address, deployment::provider};
+use super::{client::Endpoints, trust::TrustedBridge};
+use crate::deployment::provider;
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -26,14 +26,13 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 #[derive(Debug, Args)]
 pub(super) struct Target {
     /// JSON-RPC endpoint of a rollup node
-    #[arg(long, value_name = "URL", required_unless_present_any = ["config", "bridge"])]
+    #[arg(long, value_name = "URL", required_unless_present_any = ["config", "bridge", "network"])]
     pub(super) node: Option<Url>,
     /// Configuration file of a stopped or restored node, instead of --node
     #[arg(long, short, value_name = "FILE", conflicts_with = "node")]
     config: Option<PathBuf>,
-    /// Address of the bridge on L1 [default: the address in the rollup's genesis]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    bridge: Option<Address>,
+    #[command(flatten)]
+    trusted: TrustedBridge,
     /// L1 JSON-RPC endpoint [default: l1.rpc_urls of --config]
     #[arg(
         long,
@@ -62,24 +61,27 @@ impl Target {
         let l1 = config.as_ref().and_then(NodeConfig::contracts);
         let url = self.l1_rpc.as_ref().or(l1.and_then(|l1| l1.rpc_urls.first()));
         let url = url.wrap_err("the configuration has no L1 endpoint: pass --l1-rpc")?.clone();
-        let address = match (self.bridge, &config, &self.node) {
-            (Some(address), ..) => address,
-            (_, Some(config), _) => {
-                Genesis::read(config)?.bridge().wrap_err("the chain's genesis has no bridge")?
-            }
-            (_, _, Some(node)) => {
-                let endpoints = Endpoints { node: node.clone(), l1_rpc: url.clone() };
-                *endpoints.open().await?.bridge.address()
-            }
-            _ => bail!("no chain given: pass --node, --config or --bridge"),
-        };
-        let bridge = L1Bridge::connect(url, address).await?;
+        let got = provider(&url)?.get_chain_id().await;
+        let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
         // A deployer gets the same addresses on every chain, so check the chain ID.
-        let got = bridge.client.chain_id();
         if let Some(wanted) = l1.map(|l1| l1.chain_id).filter(|wanted| *wanted != got) {
             bail!("l1.chain_id is {wanted}, but the L1 endpoint serves chain {got}");
         }
-        Ok(bridge)
+        let trusted = match &config {
+            Some(config) if self.trusted.bridge.is_none() => Some(
+                Genesis::read(config)?.bridge().wrap_err("the chain's genesis has no bridge")?,
+            ),
+            _ => self.trusted.address(got).await?,
+        };
+        let address = match (trusted, self.node.clone()) {
+            (Some(address), _) => address,
+            (None, Some(node)) => {
+                let (l1_rpc, trusted) = (url.clone(), TrustedBridge::default());
+                *Endpoints { node, l1_rpc, trusted }.open_to_send().await?.bridge.address()
+            }
+            (None, None) => bail!("no chain given: pass --network, --config or --bridge"),
+        };
+        L1Bridge::connect(url, address).await
     }
 }
 

@@ -19,6 +19,7 @@ mod status;
 mod test_support;
 mod token;
 mod transfer;
+mod trust;
 mod withdraw;
 mod withdrawal_status;
 
@@ -45,9 +46,9 @@ use crate::output::Output;
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \
     ande bridge status --node https://rollup.example --l1-rpc https://ethereum.example\n  \
-    ande bridge deposit 1.5 --key my.key --wait\n  \
-    ande bridge withdraw 0.5 --key my.key\n  \
-    ande bridge claim 0 --key my.key --wait")]
+    ande bridge deposit 1.5 --network network.json --key my.key --wait\n  \
+    ande bridge withdraw 0.5 --network network.json --key my.key\n  \
+    ande bridge claim 0 --network network.json --key my.key --wait")]
 pub(crate) struct BridgeArgs {
     #[command(subcommand)]
     command: Command,

@@ -112,7 +112,8 @@ impl AddTokenArgs {
         }
         let input = factory.contract.gateDeployment(self.token).call().await?.input;
         progress(sender, "deploying the token's contract on the rollup");
-        sender.send(&self.send.endpoints.node, Call::raw(CREATE2_FACTORY, input)).await.map(drop)
+        let call = Call::raw(CREATE2_FACTORY, input).chain_id(client.l2_chain_id().await?);
+        sender.send(&self.send.endpoints.node, call).await.map(drop)
     }
 }
 

@@ -40,7 +40,7 @@ impl SendArgs {
     /// Connects to both chains and reads the paying key.
     pub(super) async fn open(&self) -> Result<(BridgeClient, Sender)> {
         let sender = self.mode.sender(|| self.payer.key())?;
-        Ok((self.endpoints.open().await?, sender))
+        Ok((self.endpoints.open_to_send().await?, sender))
     }
 }
 

@@ -7,13 +7,14 @@ use alloy::{
 };
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
+use serde::{Deserialize, de::IgnoredAny};
 
 use super::{
     client::BridgeClient,
     sending::SendArgs,
     token::{MAX_DECIMALS, Pair, erc20},
 };
-use crate::{address::parse_address, amount::parse_units, nodes::NodeStatus};
+use crate::{address::parse_address, amount::parse_units};
 
 #[derive(Debug, Args)]
 pub(super) struct TransferArgs {
@@ -92,7 +93,7 @@ impl TransferArgs {
 
     /// Checks that the rollup still settles on L1. A node that does not serve its status passes.
     pub(super) async fn check_rollup(&self, rollup: &DynProvider) -> Result<()> {
-        let status = rollup.client().request_noparams::<NodeStatus>("ande_status").await;
+        let status = rollup.client().request_noparams::<PublicStatus>("ande_status").await;
         match status {
             Ok(status) if !self.force => check_settles(&status),
             _ => Ok(()),
@@ -131,7 +132,16 @@ pub(super) async fn check_balance(
     Ok(())
 }
 
-fn check_settles(status: &NodeStatus) -> Result<()> {
+/// The fields of `ande_status` that a transfer depends on.
+#[derive(Debug, Deserialize)]
+struct PublicStatus {
+    ready: bool,
+    #[serde(default)]
+    draining: bool,
+    l1: Option<IgnoredAny>,
+}
+
+fn check_settles(status: &PublicStatus) -> Result<()> {
     ensure!(
         status.l1.is_some(),
         "the rollup does not settle on L1, as after a fallback, so the funds would never arrive; \
@@ -150,13 +160,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::nodes::test_support::status;
 
     #[test]
     fn ether_moves_only_through_a_ready_node_of_a_rollup_that_settles() {
-        let refusal = |change| check_settles(&status(1, change)).unwrap_err().to_string();
-        assert!(refusal(json!({ "l1": null })).contains("never arrive"));
-        assert!(refusal(json!({ "l1": { "up": true }, "ready": false })).contains("not ready"));
-        check_settles(&status(1, json!({ "l1": { "up": true } }))).unwrap();
+        let check = |status| check_settles(&serde_json::from_value(status).unwrap());
+        let refusal = |status| check(status).unwrap_err().to_string();
+        assert!(refusal(json!({ "l1": null, "ready": true })).contains("never arrive"));
+        assert!(refusal(json!({ "l1": {}, "ready": false })).contains("not ready"));
+        check(json!({ "l1": {}, "ready": true })).unwrap();
     }
 }

@@ -16,6 +16,7 @@ use super::{
     sending::{Done, poll_again},
     token::erc20,
     transfer::{TransferArgs, check_accepts_ether, check_balance},
+    trust::TrustedBridge,
     withdrawal_status::{State, Withdrawal},
 };
 use crate::{
@@ -39,7 +40,8 @@ impl TransferArgs {
             Some(token) => self.token_withdrawal(&client, sender.address(), token, to).await?,
             None => self.ether_withdrawal(&client, to).await?,
         };
-        let receipt = sender.send(&self.send.endpoints.node, call.gas(WITHDRAWAL_GAS)).await?;
+        let call = call.gas(WITHDRAWAL_GAS).chain_id(client.l2_chain_id().await?);
+        let receipt = sender.send(&self.send.endpoints.node, call).await?;
         let Some(receipt) = receipt else { return done.show(sender, "withdrawal", output).await };
         let hash = receipt.transaction_hash;
         let sent = receipt.decoded_log::<AndeGate::Sent>();
@@ -106,7 +108,7 @@ pub(crate) async fn check_ether_withdrawal(
     amount: U256,
     force: bool,
 ) -> Result<()> {
-    let client = Endpoints { node, l1_rpc }.open().await?;
+    let client = Endpoints { node, l1_rpc, trusted: TrustedBridge::default() }.open().await?;
     Outlook::read(&client).await?.check_withdrawal(force)?;
     check_accepts_ether((client.bridge.provider(), *client.bridge.address()), to, amount, force)
         .await

@@ -7,7 +7,7 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall as _,
 };
-use ande_devnet::CREATE2_FACTORY;
+use ande_devnet::{CREATE2_FACTORY, L2_CHAIN_ID};
 use ande_fees::{AndeFees, FUND};
 use clap::{Args, Subcommand};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -17,7 +17,10 @@ use url::Url;
 use crate::{
     address::parse_address,
     amount::{format_tokens, parse_tokens},
-    commands::bridge::{Payer, WITHDRAWAL_GAS, check_ether_withdrawal},
+    commands::{
+        bridge::{Payer, WITHDRAWAL_GAS, check_ether_withdrawal},
+        join::Source,
+    },
     config_file::local_url,
     deployment::{ChainArgs, provider},
     output::Output,
@@ -30,7 +33,7 @@ pub(super) enum FundCommand {
     ///
     /// Any account can do this. Scheduled fees apply only once the fund is deployed.
     #[command(
-        after_help = "Example:\n  ande fees deploy --node https://rollup.example --key my.key"
+        after_help = "Example:\n  ande fees deploy --network network.json --node https://rollup.example --key my.key"
     )]
     Deploy(SendArgs),
     /// Give the fee fund ether on the rollup; it pays refunds and cannot be taken back
@@ -48,7 +51,7 @@ pub(super) enum FundCommand {
     /// transaction. A running validator collects its refunds automatically.
     #[command(after_help = "Examples:\n  \
         ande fees collect --config node.toml --key keys/validator.key\n  \
-        ande fees collect --node https://rollup.example --key my.key --on-rollup --dry-run")]
+        ande fees collect --network network.json --node https://rollup.example --key my.key --on-rollup --dry-run")]
     Collect(CollectArgs),
 }
 
@@ -93,6 +96,7 @@ struct Done {
 struct Rollup {
     url: Url,
     provider: DynProvider,
+    chain_id: u64,
     sender: Sender,
     has_fund: bool,
 }
@@ -124,8 +128,34 @@ impl SendArgs {
         let provider = provider(&url)?;
         let code = provider.get_code_at(FUND).await;
         let code = code.wrap_err_with(|| format!("the rollup node at {url} does not respond"))?;
-        Ok(Rollup { url, provider, sender, has_fund: !code.is_empty() })
+        let chain_id = provider.get_chain_id().await?;
+        match trusted_chain_id(chain).await? {
+            Some(trusted) => ensure!(
+                chain_id == trusted,
+                "the node at {url} serves chain {chain_id} instead of {trusted}; pass another --node"
+            ),
+            // A transaction for a test chain's ID can spend nothing on another chain.
+            None => ensure!(
+                chain_id == L2_CHAIN_ID || ande_l1::is_development_chain_id(chain_id),
+                "only the node says that the rollup is chain {chain_id}, and a dishonest node could \
+                 have you pay on another chain: pass --network, --config, or --consensus with \
+                 --l1-rpc"
+            ),
+        }
+        Ok(Rollup { url, provider, chain_id, sender, has_fund: !code.is_empty() })
     }
+}
+
+/// Returns the rollup's chain ID from the user's own configuration, if there is any.
+async fn trusted_chain_id(chain: &ChainArgs) -> Result<Option<u64>> {
+    if let Some(genesis) = chain.genesis()? {
+        return Ok(Some(genesis.chain_id()));
+    }
+    if chain.names_contract() {
+        return Ok(Some(chain.open().await?.domain().await?.l2_chain_id()));
+    }
+    let Ok(network) = std::env::var(Source::VARIABLE) else { return Ok(None) };
+    Ok(Some(network.parse::<Source>()?.parse().await?.l2_chain_id))
 }
 
 impl CollectArgs {
@@ -213,7 +243,7 @@ impl Rollup {
 
     /// Passes the command's only call to the sender. A call that is not sent has no receipt.
     async fn send(self, call: Call) -> Result<(Done, Option<TransactionReceipt>)> {
-        let receipt = self.sender.send(&self.url, call).await?;
+        let receipt = self.sender.send(&self.url, call.chain_id(self.chain_id)).await?;
         Ok((Done { steps: self.sender.finish().await?, ..Done::default() }, receipt))
     }
 }

@@ -7,8 +7,6 @@ use ande_devnet::is_loopback;
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
-use crate::output::note;
-
 /// Timeout for the download.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -38,6 +36,9 @@ impl fmt::Display for Source {
 }
 
 impl Source {
+    /// The environment variable that names the network file for `ande bridge` and `ande fees`.
+    pub(crate) const VARIABLE: &str = "NETWORK";
+
     /// Returns the text of the file, without a byte order mark.
     pub(super) async fn read(&self) -> Result<String> {
         let text = match self {
@@ -46,14 +47,26 @@ impl Source {
         };
         text.wrap_err_with(|| format!("cannot read {self}"))
     }
+
+    /// Reads and parses the file. The genesis is not validated.
+    pub(crate) async fn parse(&self) -> Result<NetworkFile> {
+        let network = async { eyre::Ok(NetworkFile::parse(&self.read().await?)?) }.await;
+        network.wrap_err_with(|| {
+            format!("--network or {} is {self}, which is not a usable network file", Self::VARIABLE)
+        })
+    }
 }
 
 async fn download(url: &Url) -> Result<String> {
-    let http = ande_http_client::within([url], TIMEOUT).build()?;
+    // The file names the contracts that receive stake and deposits. `https_only` covers redirects.
+    let is_local = is_loopback(url.host_str().unwrap_or_default());
+    ensure!(
+        is_local || url.scheme() == "https",
+        "anyone on the way could change a plain HTTP download: use an HTTPS URL, or a copy of the \
+         file from the chain's team"
+    );
+    let http = ande_http_client::within([url], TIMEOUT).https_only(!is_local).build()?;
     let mut response = http.get(url.clone()).send().await?.error_for_status()?;
-    if response.url().scheme() == "http" && !is_loopback(url.host_str().unwrap_or_default()) {
-        note("the download is not encrypted: compare the consensus address with the team's");
-    }
     let mut bytes = Vec::new();
     while let Some(chunk) = response.chunk().await? {
         bytes.extend_from_slice(&chunk);

@@ -32,7 +32,7 @@ use crate::{
     the bridge has ended.\n\n\
     Exits with code 3 if an item could not be found or paid.\n\n\
     Examples:\n  \
-    ande bridge exit --key my.key --node https://rollup.example --l1-rpc https://ethereum.example\n  \
+    ande bridge exit --key my.key --network network.json --node https://rollup.example --l1-rpc https://ethereum.example\n  \
     ande bridge exit --key my.key --config node.toml\n  \
     ande bridge exit --key my.key --config node.toml --from-l1 rebuilt\n  \
     ande bridge exit --account 0x70997... --config node.toml --dry-run --json")]
