@@ -62,7 +62,7 @@ mkdir /etc/systemd/system/ande-signer.service.d
 { echo '[Service]'; sed -n 's/^#\([A-Z]\)/\1/p' /usr/lib/systemd/system/ande-signer.service; } \
     >/etc/systemd/system/ande-signer.service.d/override.conf
 systemctl daemon-reload
-(umask 077 && echo password >/etc/ande/signer.password && echo 1234 >/etc/ande/signer.pin)
+(umask 077 && echo 'correct horse' >/etc/ande/signer.password && echo 1234 >/etc/ande/signer.pin)
 has_loaded() { journalctl -u ande-signer --grep "key loaded.*$1"; }
 # new_signer STORE OPTION...: starts a signer with a new key, and then deletes its files.
 new_signer() {

@@ -9,7 +9,7 @@ use std::{
 use ande_primitives::ValidatorKey;
 use clap::Args;
 use console::Term;
-use eyre::{Context as _, Result, bail, ensure};
+use eyre::{Result, bail, ensure};
 use zeroize::Zeroizing;
 
 /// Variable with a password.
@@ -40,7 +40,7 @@ impl Password {
     /// Writes a key into a new keystore.
     ///
     /// # Errors
-    /// No password, or the file exists.
+    /// No password, a trivial one, or the file exists.
     pub(crate) fn seal(&self, keystore: &Path, key: &ValidatorKey) -> Result<()> {
         // Fail before prompting.
         ensure!(!keystore.exists(), "{} exists; a key is never replaced", keystore.display());
@@ -52,7 +52,6 @@ impl Password {
                 password
             }
         };
-        ensure!(!password.is_empty(), "the password must not be empty");
         Ok(ande_keys::write_keystore(keystore, key, &password)?)
     }
 
@@ -64,7 +63,8 @@ impl Password {
         match std::env::var(VARIABLE) {
             Ok(password) => Ok(Some(Zeroizing::new(password))),
             Err(std::env::VarError::NotPresent) => Ok(None),
-            Err(error) => Err(error).wrap_err(VARIABLE),
+            // The error would quote the password.
+            Err(std::env::VarError::NotUnicode(_)) => bail!("{VARIABLE} is not valid UTF-8"),
         }
     }
 }

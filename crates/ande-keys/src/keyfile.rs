@@ -177,6 +177,13 @@ pub fn read_jwt_secret<T, E>(
 /// # Errors
 /// A [`KeyFileError`] that tells the operator what to fix.
 pub fn read_password(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
+    if matches!(path.try_exists(), Ok(false)) {
+        // The name is omitted, because it may be the password.
+        let dir = path.ancestors().find(|dir| dir.exists()).unwrap_or_else(|| Path::new("."));
+        let expected = "there is no such password or PIN file; give the path of a file that \
+                        contains the secret, not the secret itself";
+        return Err(KeyFileError::Format { path: dir.into(), expected });
+    }
     let mut text = read_secret(path)?;
     let length = text.trim_end_matches(['\r', '\n']).len();
     text.truncate(length);

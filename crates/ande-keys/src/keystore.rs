@@ -1,5 +1,7 @@
 //! Web3 Secret Storage (version 3) keystores: a secp256k1 key encrypted with a password.
 
+mod encrypt;
+
 use std::{
     fs::Permissions,
     os::unix::fs::PermissionsExt as _,
@@ -8,12 +10,11 @@ use std::{
 
 use ande_primitives::ValidatorKey;
 use eth_keystore::{EthKeystore, KdfparamsType};
-use k256::elliptic_curve::rand_core::OsRng;
 use zeroize::Zeroizing;
 
 use crate::keyfile::{
-    KeyFileError, parse_validator_key, read_password, read_secret, write_secret,
-    write_validator_key,
+    KeyFileError, parse_validator_key, random_validator_key, read_password, read_secret,
+    write_secret, write_validator_key,
 };
 
 /// Maximum size of a keystore file. Real keystores take about half a kilobyte.
@@ -30,7 +31,7 @@ const MAX_SCRYPT_BYTES: u64 = 1 << 30;
 const MAX_SCRYPT_PASSES: u32 = 16;
 /// Maximum number of PBKDF2 iterations. Wallets write 262,144.
 const MAX_PBKDF2_PASSES: u32 = 10_000_000;
-/// Name of the temporary file that `eth-keystore` reads or writes.
+/// Name of the temporary file that `eth-keystore` reads.
 const DRAFT: &str = "draft";
 /// Placeholder for a missing `id`, which `eth-keystore` requires.
 const NO_ID: &str = "00000000-0000-0000-0000-000000000000";
@@ -42,6 +43,27 @@ pub struct KeyConfig {
     pub file: PathBuf,
     /// The file with the keystore's password, or `None` for an unencrypted key.
     pub password: Option<PathBuf>,
+}
+
+impl KeyConfig {
+    /// Checks that [`write_configured_key`] can create the file, by writing a throwaway key beside
+    /// it.
+    ///
+    /// # Errors
+    /// The password is unreadable or weak, or the directory is not writable.
+    pub fn check_writable(&self) -> Result<(), KeyFileError> {
+        let dir = tempfile::tempdir_in(self.file.with_file_name("."))
+            .map_err(|source| KeyFileError::Write { path: self.file.clone(), source })?;
+        let trial = Self { file: dir.path().join(DRAFT), password: self.password.clone() };
+        write_configured_key(&trial, &random_validator_key()).map_err(|mut error| {
+            if let KeyFileError::Format { path, .. } | KeyFileError::Write { path, .. } = &mut error
+                && *path == trial.file
+            {
+                path.clone_from(&self.file);
+            }
+            error
+        })
+    }
 }
 
 /// Reads a secp256k1 key from a keystore as `cast wallet` and geth write it.
@@ -94,7 +116,7 @@ pub fn read_configured_key(key: &KeyConfig) -> Result<ValidatorKey, KeyFileError
 /// Writes a key to a new file, as a keystore if `config` has a password.
 ///
 /// # Errors
-/// The password cannot be read, or [`KeyFileError::Write`], also when the file exists.
+/// The password is unreadable or weak, or [`KeyFileError::Write`], also when the file exists.
 pub fn write_configured_key(config: &KeyConfig, key: &ValidatorKey) -> Result<(), KeyFileError> {
     match &config.password {
         Some(password) => write_keystore(&config.file, key, &read_password(password)?),
@@ -102,19 +124,18 @@ pub fn write_configured_key(config: &KeyConfig, key: &ValidatorKey) -> Result<()
     }
 }
 
-/// Writes a key into a new keystore with mode 0600.
+/// Writes a key into a new keystore with mode 0600, at the key derivation cost that geth uses.
 ///
 /// # Errors
-/// [`KeyFileError::Write`], also when the file exists.
+/// The password is trivial, or [`KeyFileError::Write`], also when the file exists.
 pub fn write_keystore(path: &Path, key: &ValidatorKey, password: &str) -> Result<(), KeyFileError> {
-    let failed = |source| KeyFileError::Write { path: path.into(), source };
-    // `eth-keystore` overwrites files and leaves them readable by others, so it writes to a private
-    // directory first. Its output is already encrypted.
-    let dir = scratch().map_err(failed)?;
-    let bytes = Zeroizing::new(<[u8; KEY_BYTES]>::from(key.signing_key().to_bytes()));
-    eth_keystore::encrypt_key(&dir, &mut OsRng, bytes.as_slice(), password, Some(DRAFT))
+    if encrypt::is_trivial(password) {
+        let expected = "the password is too easy to guess for a new keystore; use at least 8 varied \
+                        characters, such as the output of `head -c 16 /dev/urandom | base64`";
+        return Err(KeyFileError::Format { path: path.into(), expected });
+    }
+    let text = encrypt::encrypt(key, password)
         .map_err(|source| KeyFileError::Keystore { path: path.into(), source })?;
-    let text = std::fs::read_to_string(dir.path().join(DRAFT)).map_err(failed)?;
     write_secret(path, &text)
 }
 
@@ -267,10 +288,43 @@ mod tests {
         assert_eq!(std::fs::metadata(&path).unwrap().permissions().mode() & 0o777, 0o600);
         assert_eq!(read_keystore(&path, "päss word").unwrap().address(), key.address());
         let before = std::fs::read(&path).unwrap();
-        let again = write_keystore(&path, &key, "another");
+        let again = write_keystore(&path, &key, "another word");
         assert!(matches!(again, Err(KeyFileError::Write { .. })));
         assert_eq!(std::fs::read(&path).unwrap(), before);
-        assert!(is_keystore(&String::from_utf8(before).unwrap()));
+        let stored: serde_json::Value = serde_json::from_slice(&before).unwrap();
+        let cost = ["n", "r", "p"].map(|name| stored["crypto"]["kdfparams"][name].as_u64());
+        assert_eq!(cost, [262_144, 8, 1].map(Some), "geth's parameters");
+    }
+
+    #[test]
+    fn a_trivial_password_is_rejected_for_a_new_keystore() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("keystore.json");
+        for password in ["", "a", "hunter2", "abababababab", "Password1", "12345678", "qwertyuiop"]
+        {
+            let written = write_keystore(&path, &random_validator_key(), password);
+            assert!(written.unwrap_err().to_string().contains("too easy to guess"), "{password}");
+        }
+        assert!(!path.exists());
+    }
+
+    #[test]
+    fn a_keystore_of_an_earlier_release_opens_with_its_trivial_password() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut random = k256::elliptic_curve::rand_core::OsRng;
+        eth_keystore::encrypt_key(&dir, &mut random, [7; 32], "a", Some(DRAFT)).unwrap();
+        let (_dir, path) = written(&std::fs::read_to_string(dir.path().join(DRAFT)).unwrap());
+        assert_eq!(read_keystore(&path, "a").unwrap().signing_key().to_bytes()[..], [7; 32]);
+    }
+
+    #[test]
+    fn a_password_in_place_of_its_file_is_not_quoted() {
+        let (dir, file) = written(PBKDF2);
+        for password in ["83920174", "8392/0174"] {
+            let key = KeyConfig { file: file.clone(), password: Some(dir.path().join(password)) };
+            let error = read_configured_key(&key).unwrap_err().to_string();
+            assert!(!error.contains("8392") && error.contains(dir.path().to_str().unwrap()));
+        }
     }
 
     #[test]
@@ -281,7 +335,7 @@ mod tests {
         let refused = |key: &KeyConfig| read_configured_key(key).unwrap_err().to_string();
         assert!(refused(&key).contains("validator_password"), "{}", refused(&key));
         key.password = Some(password.clone());
-        assert!(refused(&key).contains("password cannot be read"), "{}", refused(&key));
+        assert!(refused(&key).contains("no such password"), "{}", refused(&key));
         write_secret(&password, "another").unwrap();
         assert!(refused(&key).contains("password is wrong"), "{}", refused(&key));
         std::fs::write(&password, "testpassword\n").unwrap();

@@ -204,7 +204,7 @@ fn faults(l1: &TestL1, taken: u16, closed: u16) -> Vec<Fault> {
         fault("key-password", "the password is wrong", |node| {
             node.keystore("its password", Some("another"));
         }),
-        fault("password-missing", "password.txt", |node| {
+        fault("password-missing", "no such password", |node| {
             node.keystore("its password", Some("its password"));
             fs::remove_file(node.file("password.txt")).unwrap();
         }),

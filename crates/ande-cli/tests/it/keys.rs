@@ -163,6 +163,7 @@ fn keys_come_from_files_standard_input_and_the_environment() {
         ("import --file theirs --out d.key", "chmod 600"),
         ("import --file a.key --out b.key", "cannot be created"),
         ("import --env NOWHERE --out d.key", "NOWHERE"),
+        (&format!("import --env {DIGITS} --out d.key"), "is not set"),
         ("import --file - --out d.key", "standard input: expected"),
         ("import --out d.key", "--keystore"),
         ("import --file a.key --env OWNER --out d.key", "cannot be used"),

@@ -103,8 +103,11 @@ impl Source {
     /// Returns the key as text, and the name of its source for error messages.
     fn text(&self) -> Result<(Zeroizing<String>, PathBuf)> {
         if let Some(name) = &self.env {
-            let text = std::env::var(name).wrap_err_with(|| format!("variable {name}"))?;
-            return Ok((Zeroizing::new(text), format!("variable {name}").into()));
+            // The name may be the key itself, and the error of `var` quotes the value.
+            let origin = format!("variable {}", ande_keys::without_keys(name));
+            let text = std::env::var(name).ok();
+            let text = text.ok_or_else(|| eyre::eyre!("{origin} is not set, or is not UTF-8"))?;
+            return Ok((Zeroizing::new(text), origin.into()));
         }
         match self.file.as_deref() {
             Some(file) if file != Path::new(STDIN) => {

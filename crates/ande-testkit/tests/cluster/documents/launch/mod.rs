@@ -20,7 +20,7 @@ use super::{fenced, read};
 
 const PAGE: &str = "docs/tutorials/launch.md";
 const SEPOLIA: u64 = 11_155_111;
-const PASSWORD: &str = "password";
+const PASSWORD: &str = "correct horse";
 const PATIENCE: Duration = Duration::from_secs(180);
 const CONFIG: &str = "--config validator/node.toml";
 
