@@ -31,8 +31,9 @@ pub struct RawConsensus {
     /// node has an execution client.
     pub vote_timeout_ms: Option<u64>,
     /// Address that receives the priority fees of this validator's blocks on L2, and its share of
-    /// the forced transaction fees on L1. Use an account that you control on both chains. By
-    /// default, and always before the Prague fork, the validator's signer address receives them.
+    /// the forced transaction fees on L1. Use an account that you control on both chains. The
+    /// default is the validator's owner, or the operator of its pool. The validator key receives
+    /// them if that is a contract such as a Safe, on a chain without L1, and before the Prague fork.
     /// On a chain with `config.fees`, the fee fund keeps the tip floor, and this address receives the
     /// rest of each priority fee. Refunds for posting go to the signer address.
     pub fee_recipient: Option<String>,

@@ -1,10 +1,10 @@
 //! Registered validators.
 
 use alloy::{
-    eips::BlockId,
+    eips::{BlockId, eip7702::constants::EIP7702_DELEGATION_DESIGNATOR},
     primitives::{Address, U256},
 };
-use ande_contracts::AndeConsensus;
+use ande_contracts::{AndeConsensus, AndePool};
 use ande_primitives::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -78,6 +78,32 @@ impl From<AndeConsensus::ValidatorView> for ValidatorInfo {
             weight: view.weight,
             status: view.status.into(),
         }
+    }
+}
+
+impl L1Client {
+    /// Returns the default recipient of a validator's tips: its owner, or the operator of the pool
+    /// that owns it. Returns `None` if that is a contract such as a Safe, because nobody may control
+    /// the same address on the rollup.
+    ///
+    /// # Errors
+    /// L1 cannot be read.
+    pub async fn tip_recipient(&self, owner: Address) -> Result<Option<Address>, L1Error> {
+        if self.has_private_key(owner).await? {
+            return Ok(Some(owner));
+        }
+        let operator = match self.call(owner, &AndePool::operatorCall {}, BlockId::latest()).await {
+            Err(L1Error::Reverted(_) | L1Error::NoCode(_) | L1Error::WrongAnswer { .. }) => {
+                return Ok(None);
+            }
+            operator => operator?,
+        };
+        Ok((!operator.is_zero() && self.has_private_key(operator).await?).then_some(operator))
+    }
+
+    async fn has_private_key(&self, account: Address) -> Result<bool, L1Error> {
+        let code = self.code(account).await?;
+        Ok(code.is_empty() || code.starts_with(&EIP7702_DELEGATION_DESIGNATOR))
     }
 }
 

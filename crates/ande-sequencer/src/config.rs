@@ -7,6 +7,7 @@ use alloy_primitives::Address;
 use ande_execution::COURIER;
 use ande_primitives::{CLOCK_AHEAD_MS, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
 use ande_txpool::SigningChain;
+use tokio::sync::watch;
 
 /// Settings for building and validating blocks.
 #[derive(Clone, Debug)]
@@ -19,7 +20,7 @@ pub struct SequencerConfig {
     /// for the gate, such as deposits.
     pub bridge: Option<Address>,
     /// The account that gets the tips of this node's blocks from Prague on, in place of the signer.
-    pub fee_recipient: Option<Address>,
+    pub fee_recipient: watch::Receiver<Option<Address>>,
     /// Target time between blocks.
     pub block_time: Duration,
     /// Maximum time without a block on an idle chain.
@@ -53,12 +54,12 @@ pub struct SequencerConfig {
 impl SequencerConfig {
     /// Defaults for a chain.
     #[must_use]
-    pub const fn new(l2_chain_id: u64) -> Self {
+    pub fn new(l2_chain_id: u64) -> Self {
         Self {
             l2_chain_id,
             takes_unprotected: false,
             bridge: None,
-            fee_recipient: None,
+            fee_recipient: watch::channel(None).1,
             block_time: Duration::from_secs(2),
             heartbeat: Duration::from_secs(10),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,

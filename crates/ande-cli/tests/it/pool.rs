@@ -55,6 +55,22 @@ impl Chain {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn tips_default_only_to_an_account_with_a_private_key() {
+    let chain = Chain::start().await;
+    let (key, client) = (chain.account(1, 100).await, chain.l1.client());
+    let operator = TestValidator::new(1, ENDPOINT).key.address();
+    let pool = chain.create(&format!("--key {key} --bond 100")).parse().unwrap();
+    let safe = *Safe::deploy(&chain.l1).await.contract.address();
+    for (owner, expected) in [(operator, Some(operator)), (pool, Some(operator)), (safe, None)] {
+        assert_eq!(client.tip_recipient(owner).await.unwrap(), expected);
+    }
+    chain.l1.rpc("anvil_setCode", (operator, format!("0xef0100{safe:x}"))).await;
+    assert_eq!(client.tip_recipient(operator).await.unwrap(), Some(operator), "EIP-7702");
+    chain.l1.rpc("anvil_setCode", (operator, "0x00")).await;
+    assert_eq!(client.tip_recipient(pool).await.unwrap(), None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn errors_name_the_remedy_and_a_cancelled_pool_refunds() {
     let chain = Chain::start().await;
     let (operator, alice) = (chain.account(1, 200).await, chain.account(2, 1_000).await);

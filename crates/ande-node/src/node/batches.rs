@@ -105,6 +105,7 @@ pub(super) async fn start(
         spending::watch_poster(node, transactions.clone(), services);
     }
     if let Some(signer) = voter {
+        super::tips::start(node, chain, (client.clone(), signer), services);
         let reader = ReportReader::new(&client, ledger.clone(), config.l1.consensus);
         start_fees(node, chain, signer, reader, transactions.clone(), services);
     }

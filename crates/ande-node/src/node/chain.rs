@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alloy_primitives::Address;
 use ande_config::{Genesis, NodeConfig};
 use ande_consensus_api::{BatchRoom, View};
 use ande_execution::MIN_CLIENT_BLOCK_TIME;
@@ -34,6 +35,8 @@ pub(super) struct ChainServices {
     pub(super) shared_forced: watch::Sender<u64>,
     /// The fee reports that may come next.
     pub(super) reports: watch::Sender<NextReports>,
+    /// The account that gets the tips of this node's blocks, in place of the voting key.
+    pub(super) fee_recipient: watch::Sender<Option<Address>>,
     /// The capacity that is left in the next batch.
     pub(super) batch_room: watch::Sender<Option<BatchRoom>>,
 }
@@ -48,7 +51,11 @@ pub(super) async fn open(
     view: watch::Receiver<View>,
 ) -> Result<ChainServices, NodeError> {
     let Node { config, keys, store, metrics, .. } = node;
-    let sequencer = sequencer_config(config, &genesis);
+    let fee_recipient = watch::Sender::new(config.fee_recipient);
+    let sequencer = SequencerConfig {
+        fee_recipient: fee_recipient.subscribe(),
+        ..sequencer_config(config, &genesis)
+    };
     let senders = Arc::new(SenderCache::new());
     let client = execution::client(config, keys.client.clone()).map_err(NodeError::Client)?;
     let for_blocks = store.clone().for_consensus();
@@ -112,6 +119,7 @@ pub(super) async fn open(
         outlook,
         shared_forced,
         reports,
+        fee_recipient,
         batch_room,
     })
 }
@@ -130,7 +138,6 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         },
         takes_unprotected: genesis.takes_unprotected(),
         bridge: genesis.bridge(),
-        fee_recipient: config.fee_recipient,
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
         sender_hints: config.sender_hints,

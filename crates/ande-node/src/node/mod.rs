@@ -30,6 +30,7 @@ mod slashing_protection;
 mod spending;
 mod standby;
 mod storage;
+mod tips;
 mod tx_relay;
 mod voting_key;
 

@@ -88,7 +88,7 @@ impl Chain {
         let now = now_ms();
         let timestamp_ms = block_timestamp(now, tip.time_before(now), config.own_second);
         let rules = self.rules_at(timestamp_ms).map_err(AppError::Unavailable)?;
-        let chosen = config.fee_recipient.filter(|_| rules.fork >= Fork::Prague);
+        let chosen = config.fee_recipient.borrow().filter(|_| rules.fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
         let mut frame = Frame { attributes, rules, forced: ForcedPlan::default(), report: None };
         let of_forced_only = self.begin_block(turn, &tip, &mut frame, pace).await?;

@@ -346,7 +346,7 @@ impl Node {
             heartbeat: Duration::from_secs(3600),
             ordering: if evm.is_some() { Ordering::TipDescending } else { Ordering::Arrival },
             bridge: evm.as_ref().and_then(EvmReader::bridge).map(|link| link.bridge),
-            fee_recipient: Some(TIPS),
+            fee_recipient: watch::channel(Some(TIPS)).1,
             ..SequencerConfig::new(L2_CHAIN)
         };
         change(&mut config);
