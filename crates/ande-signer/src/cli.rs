@@ -6,7 +6,7 @@ use std::{
     process::ExitCode,
 };
 
-use ande_keys::KeyFileError;
+use ande_keys::{KeyFileError, without_keys};
 use ande_signing::Identity;
 use ande_slashing_protection::GuardError;
 use clap::{Parser, Subcommand};
@@ -17,12 +17,15 @@ use tracing_subscriber::EnvFilter;
 
 use crate::{
     directory::{Directory, EXPORT_WINDOW},
+    guards::Guards,
     init::Init,
     key_store::{KeyStore, WrongPin},
     network,
     service::Service,
 };
 
+/// Exit code of a wrong command line, as clap uses it.
+const EXIT_USAGE: u8 = 2;
 /// Exit code of a key, PIN or slashing protection file that a restart cannot cure (`EX_NOPERM`).
 const EXIT_KEY: u8 = 77;
 
@@ -55,14 +58,23 @@ enum Command {
     Init(Box<Init>),
     /// Serve the nodes until SIGTERM or SIGINT; RUST_LOG sets the log level
     Run,
-    /// Check the configuration and the key, and print the signer's ID and the validator's address
+    /// Check the configuration, the key and its slashing protection, and print the signer's ID and
+    /// the validator's address
     Show,
     /// Let `ande signer move-back` take the key during the next ten minutes
     AllowExport,
 }
 
 pub(crate) fn main() -> ExitCode {
-    let Cli { dir, json, command } = Cli::parse();
+    let Cli { dir, json, command } = match Cli::try_parse() {
+        Ok(cli) => cli,
+        // The error quotes the rejected argument, which may be a key.
+        Err(error) if error.use_stderr() => {
+            let _ = write!(std::io::stderr(), "{}", without_keys(&error.to_string()));
+            return EXIT_USAGE.into();
+        }
+        Err(help) => help.exit(),
+    };
     let directory = Directory(dir);
     let outcome = match command {
         Command::Init(init) => init.run(&directory).and_then(|()| show(&directory, json)),
@@ -79,8 +91,10 @@ pub(crate) fn main() -> ExitCode {
 }
 
 fn show(directory: &Directory, json: bool) -> Result<()> {
-    let store = KeyStore::open(&directory.config()?, directory)?;
+    let config = directory.config()?;
+    let store = KeyStore::open(&config, directory)?;
     let (id, validator) = (directory.identity()?.id(), store.load()?.map(|key| key.address()));
+    validator.map(|key| Guards::inspect(key, &config, directory)).transpose()?;
     let key_store = store.kind();
     let text = if json {
         serde_json::json!({ "id": id, "validator": validator, "key_store": key_store }).to_string()

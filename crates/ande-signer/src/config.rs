@@ -3,8 +3,9 @@
 use std::{net::SocketAddr, path::PathBuf};
 
 use alloy_primitives::Address;
+use ande_keys::{toml_error, without_keys};
 use ande_primitives::{Domain, NodeId};
-use eyre::{Result, ensure};
+use eyre::{Result, ensure, eyre};
 use serde::{Deserialize, Serialize};
 
 /// The default of `l1.daily_fee_limit_gwei`: 0.05 ether.
@@ -22,6 +23,8 @@ pub(crate) struct Config {
     /// The address at which nodes dial the signer.
     pub(crate) listen: Option<SocketAddr>,
     pub(crate) l2_chain_id: u64,
+    /// The only account to which the key may send its refunds and its ether on the rollup.
+    pub(crate) payout: Option<Address>,
     /// Absent for a chain without L1.
     pub(crate) l1: Option<L1>,
     /// The file with the password of `validator.key`, if that is a keystore.
@@ -36,7 +39,7 @@ pub(crate) struct L1 {
     pub(crate) chain_id: u64,
     /// The `AndeConsensus` contract.
     pub(crate) consensus: Address,
-    /// The most that the key's L1 transactions may cost in 24 hours.
+    /// The most that the key's transactions may cost in 24 hours, on both chains together.
     #[serde(default = "daily_fee_limit_gwei")]
     pub(crate) daily_fee_limit_gwei: u64,
 }
@@ -59,7 +62,7 @@ const fn daily_fee_limit_gwei() -> u64 {
 
 impl Config {
     pub(crate) fn parse(text: &str) -> Result<Self> {
-        let config: Self = toml::from_str(text)?;
+        let config: Self = toml::from_str(text).map_err(|error| eyre!(toml_error(&error)))?;
         config.check()?;
         Ok(config)
     }
@@ -71,8 +74,10 @@ impl Config {
             "the signer cannot reach any node: set dial or listen"
         );
         for address in &self.dial {
-            ensure!(ande_signing::is_host_and_port(address), "dial: {address:?} is not HOST:PORT");
+            let shown = without_keys(address);
+            ensure!(ande_signing::is_host_and_port(address), "dial: {shown:?} is not HOST:PORT");
         }
+        ensure!(self.payout != Some(Address::ZERO), "payout is the zero address: name an account");
         ensure!(
             self.password_file.is_none() || self.pkcs11.is_none(),
             "password_file is for a keystore, and cannot be used with [pkcs11]"

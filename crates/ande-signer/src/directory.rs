@@ -25,6 +25,10 @@ const HOLDER: &str = "lease";
 const EXPORTED: &str = "exported";
 /// Its modification time is when the operator allowed an export.
 const EXPORT_ALLOWED: &str = "export-allowed";
+/// Exists only while the signer checks that it can write.
+const TRIAL: &str = "trial";
+/// Space for the slashing protection files of both signing domains, and for the rewrite of one.
+const TRIAL_BYTES: usize = 6 << 20;
 /// Time for which an export stays allowed.
 pub(crate) const EXPORT_WINDOW: Duration = Duration::from_secs(600);
 
@@ -68,6 +72,14 @@ impl Directory {
         }
         sync_parent(&path).map_err(FileError::when("create", &path))?;
         Ok(HolderFile(file))
+    }
+
+    /// Checks that the directory takes a new slashing protection file.
+    pub(crate) fn check_writable(&self) -> Result<(), FileError> {
+        let path = self.path(TRIAL);
+        let written = std::fs::write(&path, vec![0; TRIAL_BYTES]);
+        let removed = remove(&path);
+        written.map_err(FileError::when("write", &path)).and(removed)
     }
 
     pub(crate) fn allow_export(&self) -> Result<(), FileError> {

@@ -6,7 +6,7 @@ use std::{path::PathBuf, sync::Arc};
 use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::{Domain, Height};
 use ande_signing::Position;
-use ande_slashing_protection::{DigestSigner, GuardedSigner};
+use ande_slashing_protection::{DigestSigner, GuardedSigner, inspect_guard};
 use eyre::{ContextCompat as _, Result};
 use tracing::warn;
 
@@ -43,6 +43,14 @@ impl Guards {
             files.push(file);
         }
         Ok(Self { key, files })
+    }
+
+    /// Checks that [`Self::open`] would succeed for a key. A running signer may hold the files.
+    pub(crate) fn inspect(key: Address, config: &Config, directory: &Directory) -> Result<()> {
+        for (domain, name) in config.domains() {
+            inspect_guard(&directory.path(file_name(key, &name)), key, &domain)?;
+        }
+        Ok(())
     }
 
     /// Returns the signer of a domain, if the key has a file for that domain.

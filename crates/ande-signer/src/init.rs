@@ -35,6 +35,9 @@ pub(crate) struct Init {
     /// Address of the AndeConsensus contract
     #[arg(long, value_name = "ADDRESS", requires = "l1_chain_id")]
     consensus: Option<Address>,
+    /// Account to which `ande validator sweep` may send the key's refunds and ether on the rollup
+    #[arg(long, value_name = "ADDRESS")]
+    payout: Option<Address>,
     /// Keep the key in a keystore, encrypted with the password in this file
     #[arg(long, value_name = "FILE", conflicts_with = "pkcs11_module")]
     password_file: Option<PathBuf>,
@@ -77,6 +80,8 @@ impl Init {
             // The key has never voted, so its first node need not skip a height.
             let (domain, _) = config.domains().swap_remove(0);
             Guards::open(key, &config, directory)?.get_or_create(domain.separator(), None)?;
+        } else if store.load()?.is_none() {
+            store.check_import()?;
         }
         let header = "# The settings are described in docs/validators/remote-signer.md.";
         Ok(write_secret(&path, &format!("{header}\n{}", toml::to_string(&config)?))?)
@@ -96,6 +101,7 @@ impl Init {
             dial: self.dial,
             listen: self.listen,
             l2_chain_id: self.l2_chain_id,
+            payout: self.payout,
             l1,
             password_file: absolute(self.password_file)?,
             pkcs11: token.map(|((module, token), pin_file)| Pkcs11 {

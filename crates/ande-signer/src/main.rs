@@ -6,7 +6,7 @@
 //!
 //! * `lease.rs` chooses the one node that may ask for votes;
 //! * `ande-slashing-protection` checks and records votes and checkpoints (`guards.rs`);
-//! * `transactions.rs` limits L1 transactions to two calls and a daily fee.
+//! * `transactions.rs` limits transactions to a few calls and a daily fee.
 //!
 //! The key is in a file, a keystore or a PKCS#11 token (`key_store/`). All other state is in one
 //! directory (`directory.rs`).

@@ -112,6 +112,7 @@ impl Service {
                 signed(self.guard(&request)?.sign_engine(tag, message).await)?
             }
             Call::Statement(statement) => Response::Signature(self.sign(&request, statement)?),
+            Call::CheckImport => self.check_import(&request).map(|()| Response::Done)?,
             Call::Import(bundle) => self.import(&request, bundle).await.map(|()| Response::Done)?,
             Call::Export => Response::Key(self.export(&request)?),
             Call::Forget => self.forget().map(|()| Response::Done)?,
@@ -170,7 +171,7 @@ impl Service {
         let (key, digest) = (guards.key.clone(), statement.digest(domain));
         if let Statement::Transaction(transaction) = statement {
             let what = format!("a transaction to {}", transaction.to);
-            let admitted = self.fees.admit(self.config.l1, transaction, Instant::now());
+            let admitted = self.fees.admit(&self.config, transaction, Instant::now());
             admitted.map_err(|reason| SignError::Refused { what, reason })?;
         }
         let signature = key.sign_digest(digest)?;
@@ -180,6 +181,17 @@ impl Service {
             _ => info!(?statement, "signed a statement"),
         }
         Ok(signature)
+    }
+
+    fn check_import(&self, request: &Request) -> Result<()> {
+        self.domain(request)?;
+        if self.guards.is_some() {
+            // The import of the signer's own key ends an interrupted move.
+            return self.guards_of(request).map(drop);
+        }
+        Guards::inspect(request.validator, &self.config, &self.directory)?;
+        self.directory.check_writable()?;
+        self.store.check_import()
     }
 
     /// Stores the records before the key, so that no crash leaves a key without its records.

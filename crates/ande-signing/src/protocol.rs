@@ -70,6 +70,8 @@ pub enum Call {
     },
     /// Signs a statement.
     Statement(Statement),
+    /// Checks that an import of the request's key would succeed, and changes nothing.
+    CheckImport,
     /// Stores a key and its slashing protection records.
     Import(KeyBundle),
     /// Stops signing, and returns the key and its records. The signer's operator must allow this.

@@ -26,7 +26,8 @@ pub enum Statement {
     ClusterChange(ClusterChange),
     /// The validator agrees that a cluster takes the chain over from the contract.
     Fallback(Fallback),
-    /// An L1 transaction. A remote signer signs only `unjail` and `confirmPresence`.
+    /// A transaction. A remote signer signs only `unjail` and `confirmPresence` on L1, and payments
+    /// to its `payout` address on the rollup.
     Transaction(L1Transaction),
     /// The validator holds a transaction as executable. A remote signer signs this only for the
     /// holder of its lease.
@@ -138,7 +139,7 @@ impl Fallback {
 /// An EIP-1559 transaction without an access list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct L1Transaction {
-    /// The L1 chain ID.
+    /// The chain ID of L1 or of the rollup.
     pub chain_id: u64,
     /// The sender's nonce.
     pub nonce: u64,

@@ -15,6 +15,7 @@ mod error;
 mod file;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
+mod inspect;
 mod key;
 mod rules;
 mod signer;
@@ -23,6 +24,7 @@ mod wal_state;
 
 pub use error::GuardError;
 pub use file::check_guard;
+pub use inspect::inspect_guard;
 pub use key::DigestSigner;
 pub use rules::GUARDED_BATCHES;
 pub use signer::GuardedSigner;

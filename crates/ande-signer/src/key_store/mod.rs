@@ -61,6 +61,14 @@ impl KeyStore {
         }
     }
 
+    /// Checks that an empty store accepts a key, by storing and deleting a throwaway key.
+    pub(crate) fn check_import(&self) -> Result<()> {
+        match self {
+            Self::File(file) => Ok(file.check_writable()?),
+            Self::Token(token) => token.check_import(&random_validator_key()),
+        }
+    }
+
     /// Writes a key to an empty store.
     pub(crate) fn import(&self, key: &ValidatorKey) -> Result<()> {
         match self {

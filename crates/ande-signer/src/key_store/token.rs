@@ -25,6 +25,10 @@ use crate::config::Pkcs11;
 const SECP256K1: [u8; 7] = [0x06, 0x05, 0x2b, 0x81, 0x04, 0x00, 0x0a];
 /// The DER header of an octet string that holds an uncompressed point.
 const POINT_HEADER: [u8; 2] = [0x04, 65];
+/// The label of the throwaway key.
+const TRIAL_LABEL: &str = "trial-import-of-ande-signer";
+const NEW_KEY: &str =
+    "create a key in it with `ande-signer init --new-key`, and rotate to that key";
 
 /// A token with its session, which is opened again after a failure.
 #[derive(Clone, Debug)]
@@ -80,14 +84,50 @@ impl Token {
     /// Returns the key with the configured label, after checking that it signs.
     pub(crate) fn key(&self) -> Result<Option<TokenKey>> {
         let mut connection = self.0.lock();
-        if connection.find(ObjectClass::PRIVATE_KEY)?.is_none() {
-            return Ok(None);
-        }
         let label = connection.config.key.clone();
-        let public = connection.find(ObjectClass::PUBLIC_KEY)?;
+        Ok(connection.address(&label)?.map(|address| TokenKey { token: self.clone(), address }))
+    }
+
+    pub(crate) fn generate(&self) -> Result<()> {
+        let mut connection = self.0.lock();
+        let (public, private) = templates(&connection.config.key);
+        let session = connection.session()?;
+        session.generate_key_pair(&Mechanism::EccKeyPairGen, &public, &private)?;
+        Ok(())
+    }
+
+    pub(crate) fn import(&self, key: &ValidatorKey) -> Result<()> {
+        let mut connection = self.0.lock();
+        let label = connection.config.key.clone();
+        connection.import(&label, key)
+    }
+
+    /// Imports a throwaway key under its own label, signs with it, and deletes it.
+    pub(crate) fn check_import(&self, throwaway: &ValidatorKey) -> Result<()> {
+        let mut connection = self.0.lock();
+        // A session does not survive the token's absence, and no vote has noticed that yet.
+        (connection.session, connection.private_key) = (None, None);
+        ensure!(
+            connection.config.key != TRIAL_LABEL,
+            "this pkcs11.key is reserved: choose another"
+        );
+        connection.delete(TRIAL_LABEL)?;
+        let imported = connection.import(TRIAL_LABEL, throwaway);
+        let signed = imported.and_then(|()| connection.address(TRIAL_LABEL));
+        let deleted = connection.delete(TRIAL_LABEL);
+        ensure!(signed? == Some(throwaway.address()), "the token loses imported keys: {NEW_KEY}");
+        deleted
+    }
+}
+
+impl Connection {
+    /// Returns the address of a key pair, after checking that it signs.
+    fn address(&mut self, label: &str) -> Result<Option<Address>> {
+        let Some(private) = self.find(label, ObjectClass::PRIVATE_KEY)? else { return Ok(None) };
+        let public = self.find(label, ObjectClass::PUBLIC_KEY)?;
         let public = public.wrap_err_with(|| format!("the token has no public key {label:?}"))?;
         let wanted = [AttributeType::EcParams, AttributeType::EcPoint];
-        let point = match &connection.session()?.get_attributes(public, &wanted)?[..] {
+        let point = match &self.session()?.get_attributes(public, &wanted)?[..] {
             [Attribute::EcParams(curve), Attribute::EcPoint(point)] if *curve == SECP256K1 => {
                 // The standard asks for DER, but some modules return the bare point.
                 VerifyingKey::from_sec1_bytes(
@@ -97,40 +137,43 @@ impl Token {
             _ => bail!("the key {label:?} is not a secp256k1 key"),
         };
         let address = Address::from_public_key(&point);
-        connection.sign(B256::repeat_byte(1), address)?;
-        Ok(Some(TokenKey { token: self.clone(), address }))
+        self.sign_with(private, B256::repeat_byte(1), address)?;
+        Ok(Some(address))
     }
 
-    pub(crate) fn generate(&self) -> Result<()> {
-        let mut connection = self.0.lock();
-        let (public, private) = connection.templates();
-        let session = connection.session()?;
-        session.generate_key_pair(&Mechanism::EccKeyPairGen, &public, &private)?;
-        Ok(())
-    }
-
-    /// Writes the public key first. An interrupted import then leaves the token without a key.
-    pub(crate) fn import(&self, key: &ValidatorKey) -> Result<()> {
-        let mut connection = self.0.lock();
-        let (mut public, mut private) = connection.templates();
+    /// Tries the public key first, so that an interrupted import leaves the token without a key.
+    /// A YubiHSM rejects that, and takes or derives the public key once it has the private key.
+    fn import(&mut self, label: &str, key: &ValidatorKey) -> Result<()> {
+        let (mut public, mut private) = templates(label);
         let point = key.signing_key().verifying_key().to_encoded_point(false);
         public.push(Attribute::EcPoint([&POINT_HEADER, point.as_bytes()].concat()));
         private.push(Attribute::EcParams(SECP256K1.into()));
         private.push(Attribute::Value(key.signing_key().to_bytes().to_vec()));
-        let has_public = connection.find(ObjectClass::PUBLIC_KEY)?.is_some();
-        let session = connection.session()?;
-        if !has_public {
-            session.create_object(&public)?;
+        ensure!(
+            self.find(label, ObjectClass::PRIVATE_KEY)?.is_none(),
+            "the token has a key {label:?} already: restart the signer to load it"
+        );
+        // An interrupted import may have left the public half of another key.
+        self.delete(label)?;
+        let rejected = || format!("the token does not accept an imported key: {NEW_KEY}");
+        let _ = self.session()?.create_object(&public);
+        self.session()?.create_object(&private).wrap_err_with(rejected)?;
+        if self.find(label, ObjectClass::PUBLIC_KEY)?.is_none() {
+            self.session()?.create_object(&public).wrap_err_with(rejected)?;
         }
-        session.create_object(&private).wrap_err(
-            "the token does not accept the key: create one with `ande-signer init --new-key`, and \
-             rotate to it",
-        )?;
         Ok(())
     }
-}
 
-impl Connection {
+    fn delete(&mut self, label: &str) -> Result<()> {
+        for class in [ObjectClass::PRIVATE_KEY, ObjectClass::PUBLIC_KEY] {
+            if let Some(object) = self.find(label, class)? {
+                let deleted = self.session()?.destroy_object(object);
+                deleted.wrap_err_with(|| format!("the token does not delete the key {label:?}"))?;
+            }
+        }
+        Ok(())
+    }
+
     fn session(&mut self) -> Result<&Session> {
         let session = match self.session.take() {
             Some(session) => session,
@@ -156,48 +199,57 @@ impl Connection {
         Ok(session)
     }
 
-    fn find(&mut self, class: ObjectClass) -> Result<Option<ObjectHandle>> {
-        let label = self.config.key.clone();
-        let template = [Attribute::Class(class), Attribute::Label(label.clone().into())];
+    fn find(&mut self, label: &str, class: ObjectClass) -> Result<Option<ObjectHandle>> {
+        let template = [Attribute::Class(class), Attribute::Label(label.into())];
         let found = self.session()?.find_objects(&template)?;
         ensure!(found.len() <= 1, "the token has several keys with the label {label:?}");
         Ok(found.first().copied())
     }
 
-    /// Returns the attributes of a public key and of its private key, which cannot be extracted.
-    fn templates(&self) -> (Vec<Attribute>, Vec<Attribute>) {
-        let common = |class| {
-            let label = self.config.key.as_bytes();
-            [
-                Attribute::Class(class),
-                Attribute::KeyType(KeyType::EC),
-                Attribute::Token(true),
-                Attribute::Label(label.into()),
-                Attribute::Id(label.into()),
-            ]
-        };
-        let public = [Attribute::Verify(true), Attribute::EcParams(SECP256K1.into())];
-        let private = [
-            Attribute::Sign(true),
-            Attribute::Private(true),
-            Attribute::Sensitive(true),
-            Attribute::Extractable(false),
-        ];
-        (
-            [&common(ObjectClass::PUBLIC_KEY)[..], &public].concat(),
-            [&common(ObjectClass::PRIVATE_KEY)[..], &private].concat(),
-        )
-    }
-
     fn sign(&mut self, digest: B256, address: Address) -> Result<Signature> {
         let key = match self.private_key {
             Some(key) => key,
-            None => self.find(ObjectClass::PRIVATE_KEY)?.wrap_err("the token has lost the key")?,
+            None => self
+                .find(&self.config.key.clone(), ObjectClass::PRIVATE_KEY)?
+                .wrap_err("the token has lost the key")?,
         };
         self.private_key = Some(key);
+        self.sign_with(key, digest, address)
+    }
+
+    fn sign_with(
+        &mut self,
+        key: ObjectHandle,
+        digest: B256,
+        address: Address,
+    ) -> Result<Signature> {
         let signature = self.session()?.sign(&Mechanism::Ecdsa, key, digest.as_slice())?;
         recoverable(&signature, digest, address)
     }
+}
+
+/// Returns the attributes of a public key and of its private key, which cannot be extracted.
+fn templates(label: &str) -> (Vec<Attribute>, Vec<Attribute>) {
+    let common = |class| {
+        [
+            Attribute::Class(class),
+            Attribute::KeyType(KeyType::EC),
+            Attribute::Token(true),
+            Attribute::Label(label.into()),
+            Attribute::Id(label.into()),
+        ]
+    };
+    let public = [Attribute::Verify(true), Attribute::EcParams(SECP256K1.into())];
+    let private = [
+        Attribute::Sign(true),
+        Attribute::Private(true),
+        Attribute::Sensitive(true),
+        Attribute::Extractable(false),
+    ];
+    (
+        [&common(ObjectClass::PUBLIC_KEY)[..], &public].concat(),
+        [&common(ObjectClass::PRIVATE_KEY)[..], &private].concat(),
+    )
 }
 
 /// Converts a token's `r || s`, which may have a high `s` and has no recovery ID.

@@ -7,6 +7,8 @@ use ande_signing::{Call, Response};
 use crate::harness::{Signer, denied, prevote, validator_key};
 
 const SOFTHSM: &str = "/usr/lib/softhsm/libsofthsm2.so";
+/// While a file with this name exists, the strict token rejects private keys.
+const NO_IMPORTS: &str = "no-imports";
 
 /// Creates a token, and returns the options of `init` that use it with this PIN.
 async fn token(signer: &Signer, pin: &str) -> Vec<String> {
@@ -21,12 +23,36 @@ async fn token(signer: &Signer, pin: &str) -> Vec<String> {
     ["--pkcs11-module", SOFTHSM, "--token", "ande", "--pin-file", &pin].map(str::to_owned).into()
 }
 
+/// Like [`token`], with a module that enforces the rules in `strict_token.c`.
+async fn strict_token(signer: &Signer) -> Vec<String> {
+    let module = signer.root.path().join("strict.so");
+    let mut compile = signer.command("cc");
+    compile.args(["-shared", "-fPIC", "tests/it/strict_token.c", "-ldl", "-o"]).arg(&module);
+    compile.arg(format!("-DSOFTHSM={SOFTHSM:?}"));
+    compile.arg(format!("-DNO_IMPORTS={:?}", signer.root.path().join(NO_IMPORTS)));
+    assert!(compile.status().await.unwrap().success());
+    let mut options = token(signer, "1234").await;
+    options[1] = module.to_str().unwrap().to_owned();
+    options
+}
+
+/// Counts the keys in the signer's token, each half of a pair by itself.
+fn stored_objects(signer: &Signer) -> usize {
+    let token = fs::read_dir(signer.root.path().join("tokens")).unwrap().next().unwrap().unwrap();
+    let files = fs::read_dir(token.path()).unwrap().map(|file| file.unwrap().path());
+    files
+        .filter(|it| {
+            it.extension().is_some_and(|it| it == "object") && !it.ends_with("token.object")
+        })
+        .count()
+}
+
 fn words(options: &[String]) -> Vec<&str> {
     options.iter().map(String::as_str).collect()
 }
 
 #[track_caller]
-fn fails(output: &Output, code: i32, words: &str) {
+pub fn fails(output: &Output, code: i32, words: &str) {
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(
         output.status.code() == Some(code) && said.contains(words),
@@ -82,6 +108,35 @@ async fn an_imported_key_signs_in_the_token_and_again_after_the_token_was_away()
 }
 
 #[tokio::test]
+async fn a_key_moves_into_a_token_that_wants_the_private_key_first() {
+    let mut signer = Signer::blank();
+    let options = strict_token(&signer).await;
+    signer.init(&words(&options)).await;
+    signer.start(&[]);
+    let mut node = signer.client().await;
+    assert!(matches!(node.call(Call::CheckImport).await, Response::Done));
+    assert_eq!(stored_objects(&signer), 0, "the throwaway key is deleted");
+    assert!(matches!(node.import(&validator_key(), vec![]).await, Response::Done));
+    assert!(matches!(node.call(Call::CheckImport).await, Response::Done));
+    assert_eq!(stored_objects(&signer), 2);
+    signs_and_repeats(&mut signer).await;
+}
+
+#[tokio::test]
+async fn a_token_that_rejects_imports_is_found_without_the_validator_key() {
+    let mut signer = Signer::blank();
+    let options = strict_token(&signer).await;
+    let rule = signer.secret(NO_IMPORTS, "");
+    fails(&signer.try_init(&words(&options)).await, 1, "--new-key");
+    fs::remove_file(rule).unwrap();
+    signer.init(&words(&options)).await;
+    signer.secret(NO_IMPORTS, "");
+    signer.start(&[]);
+    denied(signer.client().await.call(Call::CheckImport).await, "does not accept an imported key");
+    assert_eq!(stored_objects(&signer), 0);
+}
+
+#[tokio::test]
 async fn a_wrong_pin_module_or_password_is_named() {
     let signer = Signer::blank();
     let mut options = token(&signer, "9999").await;
@@ -90,7 +145,9 @@ async fn a_wrong_pin_module_or_password_is_named() {
     fails(&signer.try_init(&words(&options)).await, 1, "no token \"other\"");
     options[1] = "/missing.so".into();
     fails(&signer.try_init(&words(&options)).await, 1, "cannot load pkcs11.module");
-    fails(&signer.try_init(&["--password-file", "/missing"]).await, 77, "/missing");
+    fails(&signer.try_init(&["--password-file", "/missing"]).await, 77, "no such password");
+    let weak = signer.secret("weak", "a");
+    fails(&signer.try_init(&["--password-file", &weak]).await, 77, "too easy to guess");
     fails(&signer.run(&["run"]).await, 1, "ande-signer init");
 }
 

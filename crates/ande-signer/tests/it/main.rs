@@ -6,4 +6,5 @@ mod acceptances;
 mod crashes;
 mod harness;
 mod key_stores;
+mod mistakes;
 mod requests;

@@ -1,6 +1,7 @@
 //! A node that an attacker controls gets nothing that is slashable or moves money.
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
+use ande_fees::FUND;
 use ande_primitives::{Checkpoint, Domain, Epoch, Era, NodeKey, ValidatorKey};
 use ande_signing::{Call, L1Transaction, LinkError, Request, Response, Statement};
 use serde_json::json;
@@ -74,7 +75,7 @@ async fn a_bare_digest_gets_no_signature() {
 }
 
 #[tokio::test]
-async fn of_all_transactions_only_the_two_calls_get_a_signature() {
+async fn of_all_l1_transactions_only_the_two_calls_get_a_signature() {
     let signer = Signer::with_key(Vec::new()).await;
     let mut node = signer.client().await;
     let (thief, id) = (Address::repeat_byte(0xee), B256::with_last_byte(1));
@@ -84,7 +85,7 @@ async fn of_all_transactions_only_the_two_calls_get_a_signature() {
         L1Transaction { to: thief, value: U256::from(1), input: Bytes::new(), ..unjail() },
         L1Transaction { value: U256::from(1), ..unjail() },
         L1Transaction { to: thief, ..unjail() },
-        L1Transaction { chain_id: 6174, ..unjail() },
+        L1Transaction { chain_id: 2, ..unjail() },
         L1Transaction { input: call("transferValidator(uint32,address)", &to_thief), ..unjail() },
         L1Transaction { input: call("requestExit(uint32)", id.as_slice()), ..unjail() },
     ] {
@@ -100,6 +101,47 @@ async fn of_all_transactions_only_the_two_calls_get_a_signature() {
         assert_eq!(signature.recover(digest), Ok(signer.validator));
     }
     denied(send(L1Transaction { nonce: 2, ..unjail() }).await, "daily_fee_limit_gwei");
+}
+
+#[tokio::test]
+async fn on_the_rollup_only_the_payout_address_gets_money() {
+    let (payout, thief) = (Address::repeat_byte(0xaa), Address::repeat_byte(0xee));
+    let base = L1Transaction { chain_id: 6174, ..unjail() };
+    let of_fund = |name: &str, to: Address| L1Transaction {
+        to: FUND,
+        input: call(name, to.into_word().as_slice()),
+        ..base.clone()
+    };
+    let transfer =
+        |to| L1Transaction { to, value: U256::from(1), input: Bytes::new(), ..base.clone() };
+    let request = |it| Call::Statement(Statement::Transaction(it));
+
+    let unnamed = Signer::with_key(Vec::new()).await;
+    denied(unnamed.client().await.call(request(transfer(payout))).await, "set payout");
+
+    let mut signer = Signer::blank();
+    signer.init(&["--new-key", "--payout", &payout.to_string()]).await;
+    signer.start(&[]);
+    let mut node = signer.client().await;
+    let withdrawal = of_fund("withdraw(address)", payout);
+    for transaction in [
+        base.clone(),
+        transfer(thief),
+        transfer(FUND),
+        of_fund("withdraw(address)", thief),
+        of_fund("collect(address)", thief),
+        L1Transaction { value: U256::from(1), ..withdrawal.clone() },
+        L1Transaction { to: payout, ..withdrawal.clone() },
+    ] {
+        denied(node.call(request(transaction)).await, "pays only one account");
+    }
+    let on_l1 = L1Transaction { chain_id: 1, ..transfer(payout) };
+    denied(node.call(request(on_l1)).await, "signs only unjail");
+    let to_a_builder = L1Transaction { max_fee: U256::MAX, ..transfer(payout) };
+    denied(node.call(request(to_a_builder)).await, "daily_fee_limit_gwei");
+    for transaction in [withdrawal, transfer(payout)] {
+        assert!(matches!(node.call(request(transaction)).await, Response::Signature(_)));
+    }
 }
 
 #[tokio::test]

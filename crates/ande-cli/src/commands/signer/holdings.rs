@@ -1,5 +1,5 @@
-//! The money that depends on a validator key. A signer signs no transfers, so that money is out of
-//! reach while the key is in a signer, and lost if the key cannot leave a token.
+//! The money that depends on a validator key. A signer signs no transfers on L1, so that money is
+//! out of reach while the key is in a signer, and lost if the key cannot leave a token.
 
 use std::time::Duration;
 
@@ -11,6 +11,7 @@ use alloy::{
 };
 use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
+use ande_l1::L1Client;
 use ande_primitives::ValidatorKey;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 
@@ -37,7 +38,7 @@ pub(crate) struct Holdings {
 
 impl Holdings {
     pub(crate) async fn read(config: &NodeConfig, key: Address) -> Result<Self> {
-        let receives_tips = config.fee_recipient.is_none_or(|recipient| recipient == key);
+        let receives_tips = tip_recipient(config, key).await?.is_none();
         let Some(contracts) = config.contracts() else {
             return Ok(Self { owns: None, ether: None, receives_tips });
         };
@@ -65,6 +66,24 @@ impl Holdings {
         });
         [stake, ether, tips].into_iter().flatten().collect()
     }
+}
+
+/// Returns the account that gets the tips of a validator key's blocks, unless the key itself does.
+pub(super) async fn tip_recipient(config: &NodeConfig, key: Address) -> Result<Option<Address>> {
+    let recipient = match (config.fee_recipient, config.contracts()) {
+        (None, Some(contracts)) => {
+            let consensus = AndeConsensus::new(contracts.consensus, l1(config)?);
+            let id = consensus.idOfSigner(key).call().await.wrap_err("cannot read L1")?;
+            if id == 0 {
+                return Ok(None);
+            }
+            let owner = consensus.getValidator(id).call().await.wrap_err("cannot read L1")?.owner;
+            let client = L1Client::new(&contracts.rpc_urls, contracts.chain_id, contracts.timeout)?;
+            client.tip_recipient(owner).await?
+        }
+        (configured, _) => configured,
+    };
+    Ok(recipient.filter(|recipient| *recipient != key))
 }
 
 pub(super) fn l1(config: &NodeConfig) -> Result<DynProvider> {

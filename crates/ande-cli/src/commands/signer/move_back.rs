@@ -1,17 +1,18 @@
 //! `ande signer move-back`.
 //!
-//! The signer stops signing before it hands out the key. The records are written before the key,
-//! and the configuration changes last, so an interrupted command can be repeated.
+//! The signer stops signing before it hands out the key, so the command first checks that the node
+//! can store it. The records are written before the key, and the configuration changes last, so an
+//! interrupted command can be repeated.
 
 use ande_config::{Overrides, ValidatorSource};
-use ande_keys::{read_configured_key, read_password, write_configured_key};
+use ande_keys::{read_configured_key, write_configured_key};
 use ande_signing::{Call, Response};
 use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use serde_json::json;
 
 use super::{
-    records::{give_to_owner_of_directory, import},
+    records::{check_import, give_to_owner_of_directory, import},
     restart::RestartArgs,
     section::Edit,
 };
@@ -20,6 +21,8 @@ use crate::{
     output::{Output, note},
     voting_key,
 };
+
+const UNCHANGED: &str = "nothing was changed, because this node cannot store the key";
 
 #[derive(Debug, Args)]
 pub(crate) struct MoveBackArgs {
@@ -44,14 +47,16 @@ impl MoveBackArgs {
         if has_key {
             let found = read_configured_key(target)?.address();
             ensure!(found == validator, "{file} holds another key, that of {found}");
+        } else {
+            target.check_writable().wrap_err(UNCHANGED)?;
         }
-        target.password.as_deref().map(read_password).transpose()?;
         let edit = Edit::new(&self.file.path, None)?;
         let node = self.restart.find(&now, validator).await?;
         let session = voting_key::session(&now, signer.clone())?;
 
         let unfinished = "the move is unfinished; run the command again";
         if session.status(&domain).await?.validator.is_some() {
+            check_import(&configured, &now, validator).wrap_err(UNCHANGED)?;
             if let Some(node) = &node {
                 node.wait_for_gap().await?;
             }

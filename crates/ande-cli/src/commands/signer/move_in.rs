@@ -14,14 +14,14 @@ use alloy::{
 use ande_config::{NodeConfig, Overrides, ValidatorSource};
 use ande_keys::{read_configured_key, read_node_key};
 use ande_primitives::{NodeId, ValidatorKey};
-use ande_signing::{Call, Endpoint, KeyBundle, Response, SecretKey, Session, SignerConfig};
+use ande_signing::{Call, Endpoint, KeyBundle, Response, SecretKey, Session, SignerConfig, Status};
 use ande_slashing_protection::GuardError;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use serde_json::json;
 
 use super::{
-    holdings::{Holdings, l1, move_ether},
+    holdings::{Holdings, l1, move_ether, tip_recipient},
     records::{Records, delete},
     restart::{POLL_INTERVAL, RESTART_TIMEOUT, RestartArgs},
     section::Edit,
@@ -53,7 +53,7 @@ pub(crate) struct MoveArgs {
     /// backup of the key
     #[arg(long)]
     force: bool,
-    /// Only run the checks, and print the command that creates the signer
+    /// Only run the checks; without --id, print the command that creates the signer
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
@@ -92,11 +92,17 @@ impl MoveArgs {
         check_records(&configured, &now, &key, has_key_open)?;
         let session = voting_key::session(&now, signer.clone())?;
         if self.id.is_some() {
-            check_signer(&session, &now, validator).await?;
+            check_signer(&session, &now).await?;
         }
         if self.dry_run {
-            let init = init_command(&now, &signer.endpoint)?;
-            let text = format!("the key can move; create its signer with:\n\n  {init}\n");
+            let payout = tip_recipient(&now, validator).await.ok().flatten();
+            let init = init_command(&now, &signer.endpoint, payout)?;
+            let text = match self.id {
+                Some(_) => "the node and the signer are ready for the move\n".to_owned(),
+                None => format!(
+                    "the node is ready; create its signer, and check that too with --id:\n\n  {init}\n"
+                ),
+            };
             return output.show(&json!({ "validator": validator, "init": init }), |_| text);
         }
 
@@ -105,7 +111,8 @@ impl MoveArgs {
             node.wait_for_gap().await?;
         }
         edit.write()?;
-        let unfinished = "the move is unfinished; run the command again";
+        let unfinished = "the move is unfinished; run the command again, or undo it with `ande \
+                          signer move-back`";
         if let Some(node) = restarted {
             node.restart().await.wrap_err(unfinished)?;
         }
@@ -141,12 +148,13 @@ impl MoveArgs {
         config: &NodeConfig,
         validator: Address,
     ) -> Result<Option<Address>> {
-        if self.force && !self.move_ether {
-            return Ok(None);
-        }
+        // The node would not start without a usable posting key, so `--force` does not skip this.
         let poster = config.keys.poster.as_ref().map(read_configured_key).transpose()?;
         let poster = poster.map(|key| key.address());
         ensure!(poster != Some(validator), "keys.poster is the validator key: give it its own key");
+        if self.force && !self.move_ether {
+            return Ok(None);
+        }
         let mut holdings = Holdings::read(config, validator).await?;
         let sweep_to = poster.filter(|_| self.move_ether && holdings.ether.take().is_some());
         let mut objections = holdings.objections();
@@ -182,13 +190,17 @@ fn check_records(
     }
 }
 
-async fn check_signer(session: &Session, config: &NodeConfig, validator: Address) -> Result<()> {
-    let status = session.status(&config.domain()).await?;
-    match (status.validator, status.problem) {
-        // An import also ends an interrupted move back.
-        (Some(own), _) if own == validator => Ok(()),
-        (_, Some(problem)) => bail!("{}", printable(&problem)),
-        (_, None) => Ok(()),
+/// Has the signer rehearse the import, because the node cannot vote between its restart and the
+/// end of the real one.
+async fn check_signer(session: &Session, config: &NodeConfig) -> Result<()> {
+    let Status { version, .. } = session.status(&config.domain()).await?;
+    match session.call(&config.domain(), Call::CheckImport).await? {
+        Response::Done => Ok(()),
+        other => bail!(
+            "nothing was changed, because the signer cannot take the key: {}{}",
+            printable(&other.into_error().to_string()),
+            if version == env!("CARGO_PKG_VERSION") { "" } else { "; upgrade it to this version" }
+        ),
     }
 }
 
@@ -209,7 +221,11 @@ async fn released_records(
     }
 }
 
-fn init_command(config: &NodeConfig, endpoint: &Endpoint) -> Result<String> {
+fn init_command(
+    config: &NodeConfig,
+    endpoint: &Endpoint,
+    payout: Option<Address>,
+) -> Result<String> {
     let node = read_node_key(config.keys.node.as_ref().wrap_err("keys.node is not set")?)?.id();
     let endpoint = match endpoint {
         Endpoint::Listen(address) if address.ip().is_unspecified() => {
@@ -225,5 +241,6 @@ fn init_command(config: &NodeConfig, endpoint: &Endpoint) -> Result<String> {
         .contracts()
         .map(|l1| format!(" --l1-chain-id {} --consensus {}", l1.chain_id, l1.consensus));
     let (chain, l1) = (config.chain.l2_chain_id, l1.unwrap_or_default());
-    Ok(format!("ande-signer init --node-id {node} {endpoint} --l2-chain-id {chain}{l1}"))
+    let payout = payout.map(|account| format!(" --payout {account}")).unwrap_or_default();
+    Ok(format!("ande-signer init --node-id {node} {endpoint} --l2-chain-id {chain}{l1}{payout}"))
 }

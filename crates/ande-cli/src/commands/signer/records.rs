@@ -5,11 +5,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use alloy::primitives::{B256, Bytes};
+use alloy::primitives::{Address, B256, Bytes};
 use ande_config::NodeConfig;
 use ande_membership::GuardPaths;
 use ande_primitives::{Domain, ValidatorKey};
-use ande_slashing_protection::{GuardError, GuardedSigner};
+use ande_slashing_protection::{GuardError, GuardedSigner, inspect_guard};
 use eyre::{Result, WrapErr as _};
 
 /// The node's files, which stay locked for the life of this value.
@@ -47,6 +47,17 @@ impl Records {
     pub(super) fn delete(self) -> Result<()> {
         self.0.iter().try_for_each(|(path, ..)| delete(path))
     }
+}
+
+/// Checks that [`import`] can open or create the node's files.
+pub(super) fn check_import(configured: &NodeConfig, now: &NodeConfig, key: Address) -> Result<()> {
+    let GuardPaths { current, other, .. } = GuardPaths::of(now);
+    inspect_guard(&current, key, &now.domain())?;
+    if let Some(domain) = domains(configured).iter().find(|domain| **domain != now.domain()) {
+        inspect_guard(&other, key, domain)?;
+    }
+    let draft = tempfile::NamedTempFile::new_in(current.with_file_name("."));
+    draft.map(drop).wrap_err_with(|| format!("cannot create {}", current.display()))
 }
 
 /// Adds a signer's records to the node's files.
