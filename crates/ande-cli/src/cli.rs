@@ -26,7 +26,8 @@ const EXAMPLES: &str = "Examples:\n  \
     ande doctor --config node.toml\n  \
     ande status --config node.toml --watch\n  \
     ande validator list --config node.toml\n  \
-    ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 --dry-run\n  \
+    ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 \
+    --keystore owner.json --dry-run\n  \
     ande schedule --l1-rpc http://127.0.0.1:18545 --consensus 0x5FbD... --from 100";
 
 /// The top-level command. Its description is the one in `Cargo.toml`.

@@ -60,4 +60,29 @@ async fn the_fund_is_deployed_once_sponsored_and_collected_from() {
     expect(&["collect"], false, "no L1 endpoint");
     expect(&["collect", "--on-rollup", "--to", &to.to_string()], true, "paid 1 ether");
     assert_eq!(rollup.get_balance(to).await.unwrap(), earned);
+
+    // A voting key that has stopped proposing has refunds, but no ether for gas.
+    let (file, heir) = (dir.path().join("voting.key"), Address::repeat_byte(0x78));
+    let voting = ande_keys::create_validator_key(&file).unwrap().address();
+    let earned_slot = keccak256((voting, U256::from(ACCOUNTS_SLOT)).abi_encode());
+    set("anvil_setStorageAt", json!([FUND, earned_slot, B256::from(earned)])).await;
+    set("anvil_setStorageAt", json!([FUND, U256::from(HELD_SLOT), held])).await;
+    set("anvil_setBalance", json!([FUND, earned])).await;
+    let sweep = |more: &[&str]| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+        command.args(["validator", "sweep", "--node", anvil.url().as_str(), "--signer-key"]);
+        command.arg(&file).args(["--to", &heir.to_string()]).args(more).env_remove("ANDE_CONFIG");
+        let output = command.output().unwrap();
+        String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+    };
+    for (more, text) in [
+        (&["--dry-run"][..], "would pay 1 ether of refunds"),
+        (&[], "the voting key has no gas"),
+        (&["--key", key.to_str().unwrap()], "paid 1 ether of refunds"),
+        (&[], "paid 0 ether of refunds"),
+    ] {
+        let said = sweep(more);
+        assert!(said.contains(text), "{more:?}: {said}");
+    }
+    assert!(rollup.get_balance(heir).await.unwrap() >= earned);
 }

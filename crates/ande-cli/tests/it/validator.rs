@@ -116,8 +116,8 @@ async fn a_validator_registers_adds_stake_and_moves() {
     assert!(ok, "{err}");
     // The same owner out of a keystore.
     let (keystore, password) = (dir.path().join("owner.json"), dir.path().join("password"));
-    ande_keys::write_keystore(&keystore, &mine.key, "word").unwrap();
-    ande_keys::write_secret(&password, "word\n").unwrap();
+    ande_keys::write_keystore(&keystore, &mine.key, "owner's word").unwrap();
+    ande_keys::write_secret(&password, "owner's word\n").unwrap();
     let (keystore, password) = (keystore.to_str().unwrap(), password.to_str().unwrap());
     let words = ["validator", "top-up", "--keystore", keystore, "--stake", "1", "--dry-run"];
     let opened = [&words[..], &["--password-file", password, "--json"]].concat();
@@ -210,6 +210,33 @@ async fn events_are_searched_back_to_the_deployment_as_endpoints_allow() {
         assert_eq!(found, Some(Vec::new()), "{lie:?}: {notes}");
         assert_eq!(notes.contains("up to block 24"), matches!(lie, Lie::LogsFrom(25)), "{notes}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn on_a_public_l1_the_voting_key_cannot_control_the_stake() {
+    let (dir, l1) = (tempfile::tempdir().unwrap(), TestL1::start(PLAN).await);
+    let (owner, node) = (TestValidator::new(4, ""), TestValidator::new(5, ""));
+    let (cold, hot) = (key_file(dir.path(), &owner), key_file(dir.path(), &node));
+    for account in [&owner, &node].map(|it| it.key.address()) {
+        l1.fund(account).await;
+        l1.give_tokens(account, 1_000).await;
+    }
+    l1.rpc("anvil_setChainId", (11_155_111,)).await;
+    let run = |line: String| ande(&l1, &line.split(' ').collect::<Vec<_>>());
+    let rejects = |line: String| {
+        let (ok, out, err) = run(line);
+        assert!(!ok && err.contains("both vote and control the stake"), "{out}{err}");
+    };
+    let id = node.node.id();
+    let register =
+        format!("validator register --node-id {id} --endpoint http://a.example:1 --stake 1000");
+    rejects(format!("{register} --key {hot} --dry-run"));
+    rejects(format!("{register} --key {hot} --signer-key {hot}"));
+    let (ok, _, err) = run(format!("{register} --key {cold} --signer-key {hot}"));
+    assert!(ok, "{err}");
+    rejects(format!("validator rotate-signer --key {cold} --new-key {cold}"));
+    assert!(run(format!("validator offer --key {cold} {}", node.key.address())).0);
+    rejects(format!("validator accept --key {hot} 1"));
 }
 
 /// An owner whose key is nowhere near the node registers the key that the node votes with.

@@ -20,6 +20,7 @@ use crate::{
     deployment::ChainArgs,
     output::{Output, note},
     send::Call,
+    voting_key,
 };
 
 pub(super) const DAY_SECONDS: u64 = 86_400;
@@ -54,6 +55,10 @@ fn basis_points(percent: &str) -> Result<U256, &'static str> {
 impl CreateArgs {
     pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let operator = Owner::open(chain, &self.key).await?;
+        // The operator may be unable to read the node's key.
+        if let Some(voting) = chain.node()?.and_then(|node| voting_key::address(&node).ok()) {
+            operator.require_apart(voting).await?;
+        }
         let (consensus, factory) = (&operator.deployment.consensus, factory_address());
         let min_stake = U256::from(consensus.config().call().await?.minStake);
         let min_bond = min_stake.div_ceil(U256::from(MAX_STAKE_PER_BOND));

@@ -37,6 +37,7 @@ impl Session {
         let node_id = node.id(chain)?;
         checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
         checks.staking(chain, &self.owner).await?;
+        checks.earning(chain, &self.owner).await?;
         let (proof, signature) = self.owner.consent(&*voting, node_id).await?;
         let call = AndePool::launchCall {
             signer: proof.signer,

@@ -3,10 +3,14 @@
 
 use std::time::Duration;
 
-use alloy::primitives::{Address, B256};
+use alloy::{
+    primitives::{Address, B256},
+    providers::Provider as _,
+};
 use ande_config::NodeConfig;
 use ande_devnet::is_loopback;
 use ande_haproxy::{Backend, Trust};
+use ande_l1::L1Client;
 use clap::Args;
 use eyre::{Result, WrapErr as _, bail, ensure};
 use url::Url;
@@ -41,6 +45,21 @@ impl Checks {
         config.l1.rpc_urls = vec![owner.deployment.url.clone()];
         config.l1.consensus = *owner.deployment.consensus.address();
         check_node_starts(&config).await.wrap_err(NOT_SENT)
+    }
+
+    /// Before an account takes over a validator: its tips must not fall to the voting key.
+    pub(crate) async fn earning(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
+        let config = chain.node()?.filter(|it| !self.force && it.fee_recipient.is_none());
+        let Some(NodeConfig { l1, .. }) = config else { return Ok(()) };
+        let url = std::slice::from_ref(&owner.deployment.url);
+        let chain_id = owner.deployment.consensus.provider().get_chain_id().await?;
+        let account = owner.sender.address().unwrap_or(owner.address);
+        ensure!(
+            L1Client::new(url, chain_id, l1.timeout)?.tip_recipient(account).await?.is_some(),
+            "{NOT_SENT}: {account} is a contract that may not exist on the rollup, so it cannot \
+             receive the tips; set consensus.fee_recipient to an account that you control there"
+        );
+        Ok(())
     }
 
     /// Before a node ID and endpoint are published, which the contract allows once per epoch.

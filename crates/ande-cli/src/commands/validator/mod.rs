@@ -4,6 +4,7 @@ pub(crate) mod checks;
 pub(crate) mod new_key;
 pub(crate) mod owner;
 mod show;
+mod sweep;
 
 use std::path::PathBuf;
 
@@ -17,6 +18,7 @@ use self::{
     new_key::NewKey,
     owner::{Duty, Owner, OwnerKey},
     show::ShowArgs,
+    sweep::SweepArgs,
 };
 use crate::{
     address::parse_address,
@@ -35,7 +37,8 @@ pub(crate) enum ValidatorCommand {
     Show(ShowArgs),
     /// Approve the stake and register a validator
     #[command(after_help = "Examples:\n  \
-        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000\n  \
+        ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 \
+        --keystore owner.json\n  \
         ande validator register --config node.toml --endpoint http://node.example:8545 --stake 1000 \
         --from 0x70997970C51812dc3A010C7d01b50e0d17dc79C8 --safe-batch register.json")]
     Register {
@@ -47,8 +50,8 @@ pub(crate) enum ValidatorCommand {
         node: Node,
         #[command(flatten)]
         stake: Stake,
-        /// Key file of the signer (voting key) [default: the configuration's validator key, or the
-        /// owner key without a configuration]
+        /// Key file of the signer (voting key) [default: the configuration's validator key, or on a
+        /// local L1 the owner key]
         #[arg(long, value_name = "FILE")]
         signer_key: Option<PathBuf>,
     },
@@ -74,6 +77,15 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
     },
+    /// Move what a voting key has on the rollup to another account: its refunds and its ether
+    ///
+    /// A validator collects its refunds only in its own blocks, so the last ones stay in the fee fund
+    /// after an exit or a key rotation. The paying account gives the voting key the gas if it has
+    /// none. A remote signer pays only the `payout` account in its signer.toml.
+    #[command(after_help = "Examples:\n  \
+        ande validator sweep --config node.toml --keystore owner.json\n  \
+        ande validator sweep --node https://rollup.example --signer-key old.key --keystore owner.json")]
+    Sweep(SweepArgs),
     /// Unjail a validator; a running node does this automatically
     ///
     /// Either the owner key or the signer key can send it.
@@ -99,7 +111,7 @@ pub(crate) enum ValidatorCommand {
     /// the batch with the last block before that epoch. Stop the node with the old key only when
     /// that block is safe. Never run two nodes with the same key.
     #[command(after_help = "Example:\n  \
-        ande validator rotate-signer --config node.toml --new-key keys/next.key")]
+        ande validator rotate-signer --config node.toml --keystore owner.json --new-key keys/next.key")]
     RotateSigner {
         #[command(flatten)]
         key: OwnerKey,
@@ -110,7 +122,7 @@ pub(crate) enum ValidatorCommand {
     ///
     /// You remain the owner until then. A later offer replaces this one.
     #[command(after_help = "Example:\n  \
-        ande validator offer --config node.toml 0x70997970C51812dc3A010C7d01b50e0d17dc79C8")]
+        ande validator offer --config node.toml --keystore owner.json 0x70997970C51812dc3A010C7d01b50e0d17dc79C8")]
     Offer {
         #[command(flatten)]
         key: OwnerKey,
@@ -124,6 +136,8 @@ pub(crate) enum ValidatorCommand {
     Accept {
         #[command(flatten)]
         key: OwnerKey,
+        #[command(flatten)]
+        checks: Checks,
         /// Validator ID, or the address of its signer or owner
         who: String,
     },
@@ -182,6 +196,7 @@ impl ValidatorCommand {
         let owner = match self {
             Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
             Self::Show(args) => return args.run(chain, output).await,
+            Self::Sweep(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
@@ -197,6 +212,7 @@ impl ValidatorCommand {
                 );
                 checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
                 checks.staking(chain, &owner).await?;
+                checks.earning(chain, &owner).await?;
                 owner.register(node_id, node.endpoint, stake.tokens, voting.as_deref()).await?;
                 owner
             }
@@ -230,8 +246,9 @@ impl ValidatorCommand {
                 owner.offer(to).await?;
                 owner
             }
-            Self::Accept { key, who } => {
+            Self::Accept { key, checks, who } => {
                 let owner = Owner::open(chain, &key).await?;
+                checks.earning(chain, &owner).await?;
                 owner.accept(&who).await?;
                 owner
             }

@@ -4,11 +4,13 @@ use std::path::PathBuf;
 
 use alloy::{
     primitives::{Address, B256, Bytes, U256},
+    providers::Provider as _,
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
 use ande_contracts::{AndeConsensus, AndeToken};
 use ande_forks::date;
+use ande_l1::is_development_chain_id;
 use ande_primitives::{SignerKey, ValidatorKey};
 use ande_signing::StatementSigner;
 use clap::Args;
@@ -30,7 +32,8 @@ use crate::{
 /// arguments.
 #[derive(Debug, Args)]
 pub(crate) struct OwnerKey {
-    /// Key file of the owner [default: the configuration's validator key]
+    /// Key file of the owner [default: the configuration's validator key, which can become an owner
+    /// only on a local L1]
     #[arg(long, value_name = "FILE", env = "ANDE_OWNER_KEY_FILE", hide_env_values = true)]
     key: Option<PathBuf>,
     /// Keystore of the owner, as written by `ande keys` or a wallet
@@ -104,8 +107,8 @@ impl Owner {
         Ok(self)
     }
 
-    /// Approves the stake and registers a validator that votes with `voting`, or with the owner's
-    /// own key.
+    /// Approves the stake and registers a validator that votes with `voting`, or on a local L1
+    /// with the owner's own key.
     pub(super) async fn register(
         &self,
         node: B256,
@@ -118,6 +121,7 @@ impl Owner {
             "a Safe or a hardware wallet cannot vote: name the voting key with --config or \
              --signer-key"
         );
+        self.require_apart(voting.map_or(self.address, StatementSigner::validator)).await?;
         self.approve(stake).await?;
         let Some(voting) = voting.filter(|key| key.validator() != self.address) else {
             let call = AndeConsensus::registerValidatorCall {
@@ -168,6 +172,9 @@ impl Owner {
         };
         // The contract accepts only an unused key.
         new.create_slashing_protection(domain)?;
+        note(
+            "once the old key has stopped voting, take its last refunds with `ande validator sweep`",
+        );
         note(&format!(
             "{} still owns the stake: keep its key, and pass it with --key or --keystore",
             self.address
@@ -182,12 +189,29 @@ impl Owner {
         key: &dyn StatementSigner,
         node: B256,
     ) -> Result<(SignerKey, Bytes)> {
+        self.require_apart(key.validator()).await?;
         let (proof, signature) = sign_consent(&self.deployment, key, self.address, node).await?;
         if !self.sender.sends() {
             let deadline = date(proof.deadline.saturating_to());
             note(&format!("the voting key's proof of consent expires at {deadline}"));
         }
         Ok((proof, signature))
+    }
+
+    /// Fails if the sending account is the voting key `voting`, unless L1 is a development chain.
+    /// That key is on a machine that is always online.
+    pub(crate) async fn require_apart(&self, voting: Address) -> Result<()> {
+        if self.sender.address() != Some(voting) {
+            return Ok(());
+        }
+        ensure!(
+            is_development_chain_id(self.deployment.consensus.provider().get_chain_id().await?),
+            "{voting} would both vote and control the stake, so a break-in or a lost disk on the \
+             node would cost the whole stake: create a separate key with `ande keys new --keystore \
+             owner.json`, send it the stake and some ether, and pass --keystore owner.json with the \
+             node's --config"
+        );
+        Ok(())
     }
 
     /// Lets another account become the owner.
@@ -199,6 +223,8 @@ impl Owner {
     /// Becomes the owner of a validator that was offered.
     pub(super) async fn accept(&self, who: &str) -> Result<()> {
         let id = find(&self.deployment, who).await?;
+        let validator = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
+        self.require_apart(validator.signer).await?;
         self.send(&AndeConsensus::acceptValidatorCall { id }).await.map(drop)
     }
 
@@ -260,7 +286,11 @@ impl Owner {
     /// Returns the ID of the account's validator, or fails if it owns none.
     async fn own(&self) -> Result<u32> {
         self.validator().await?.wrap_err_with(|| {
-            format!("{} owns no validator; run `ande validator register` first", self.address)
+            format!(
+                "{} owns no validator; name the owner with --key, --keystore or --from, or run \
+                 `ande validator register` first",
+                self.address
+            )
         })
     }
 }

@@ -14,7 +14,7 @@ use ande_batcher::{BatcherConfig, Ledger, ReportReader};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_devnet::{
     Account, BANK_KEY, CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, L2_CHAIN_ID, Launch,
-    NodeKeys, OnOrphan, Process, fund, in_path, wait_until, write_genesis,
+    OnOrphan, Process, in_path, wait_until, write_genesis,
 };
 use ande_fees::{Cursor, FeeParams, FeeSchedule};
 use ande_l1::{BridgeView, Coordinators, L1Client, L1View};
@@ -24,8 +24,8 @@ use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde_json::{Map, Value, json};
 
 use super::{
-    LIMIT, STAKE, contracts, fenced,
-    guide::{Network, Newcomer, TUTORIAL, log, variables},
+    LIMIT, contracts, fenced,
+    guide::{Network, Newcomer, TUTORIAL, fund_keys, log, variables},
     path, read, run,
 };
 
@@ -159,8 +159,7 @@ async fn contracts_a_validator_and_a_batch_get_onto_a_chain_with_amsterdams_rule
     for (number, block) in fenced(&tutorial).into_iter().take(4).enumerate() {
         run(block, &variables, &newcomer).await.wrap_err_with(|| log(&newcomer))?;
         if number == 0 {
-            let address = NodeKeys::load(&newcomer.join("keys"))?.address();
-            fund(&bank, printed(&said, "token")?, address, STAKE).await?;
+            fund_keys(&bank, printed(&said, "token")?, &newcomer).await?;
         }
     }
     let consensus = AndeConsensus::new(network.consensus, bank.provider());

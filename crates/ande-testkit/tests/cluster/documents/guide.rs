@@ -27,6 +27,8 @@ const PAGES: [(&str, usize); 7] = [
     ("docs/validators/exit.md", 1),
 ];
 
+const PASSWORD: &str = "correct horse";
+
 /// The values that a new validator gets from the chain's operators.
 pub(super) struct Network {
     /// JSON-RPC endpoint of L1.
@@ -60,6 +62,7 @@ pub(super) fn variables(network: &Network) -> Result<BTreeMap<String, String>> {
     let peer = format!("127.0.0.1:{}", ande_test_ports::reserve()?);
     set("ANDE_P2P__LISTEN", peer.clone());
     set("PEER", peer);
+    set("ANDE_KEYSTORE_PASSWORD", PASSWORD.to_owned());
     set("PATH", path()?);
     Ok(variables)
 }
@@ -73,6 +76,13 @@ pub(super) fn in_common(config: &ClusterConfig) -> [(String, String); 4] {
         ("BATCHER__TAKEOVER", config.nodes.takeover),
     ]
     .map(|(key, time)| (format!("ANDE_{key}_MS"), time.as_millis().to_string()))
+}
+
+/// Funds the keys that the tutorial's first block has created in `dir`.
+pub(super) async fn fund_keys(bank: &Account, token: Address, dir: &Path) -> Result<()> {
+    let owner = ande_keys::read_keystore(&dir.join("owner.json"), PASSWORD)?.address();
+    fund(bank, token, owner, STAKE).await?;
+    fund(bank, token, NodeKeys::load(&dir.join("keys"))?.address(), 0).await
 }
 
 /// Returns the last warnings and the last log lines of the node that the pages started.
@@ -127,9 +137,8 @@ async fn every_block_of_the_operators_guide_works_as_it_stands() -> Result<()> {
             for (number, block) in blocks.iter().enumerate() {
                 run(block, &variables, &dir).await.wrap_err_with(|| log(&dir))?;
                 if number == 0 {
-                    let newcomer = NodeKeys::load(&dir.join("keys"))?.address();
                     let bank = Account::bank(&cluster.cluster().l1_url())?;
-                    fund(&bank, cluster.cluster().contracts().token, newcomer, STAKE).await?;
+                    fund_keys(&bank, cluster.cluster().contracts().token, &dir).await?;
                 }
                 cluster.say(&format!("block {} of {} works", number + 1, blocks.len()));
             }

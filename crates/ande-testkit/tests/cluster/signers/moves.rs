@@ -2,12 +2,12 @@
 
 use std::{collections::BTreeMap, fs};
 
-use alloy::{primitives::utils::parse_ether, providers::Provider as _};
+use alloy::{eips::BlockId, primitives::utils::parse_ether, providers::Provider as _};
 use ande_devnet::{Account, wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 
-use super::{LIMIT, PAGE, Signer, ande, configure, free_address, wait_role, wait_vote};
+use super::{LIMIT, PAGE, Signer, ande, free_address, wait_role, wait_vote};
 use crate::{
     delay::{censored_wallet, censoring, wait_acceptances},
     documents::{fenced, path, read, run},
@@ -44,7 +44,6 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     Account::bank(&cluster.cluster().l1_url())?.send_ether(owner, parse_ether("1")?).await?;
     ande(cluster, MOVED, &format!("validator offer {owner}")).await?;
     ande(cluster, MOVED, &format!("validator accept --key owner.key {validator}")).await?;
-    configure(cluster, MOVED, "consensus", &format!("fee_recipient = \"{owner}\""))?;
     let signer = Signer::create(signer_dir, &run(check, &variables, dir).await?, &[]).await?;
 
     let before = fs::read_to_string(node.config_file())?;
@@ -54,6 +53,12 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     ensure!(fs::read_to_string(node.config_file())? == before);
 
     variables.insert("SIGNER_ID".into(), signer.id.clone());
+    let trial = signer.dir.join("trial");
+    fs::create_dir(&trial)?;
+    let error = run(move_in, &variables, dir).await.err().wrap_err("the signer cannot write")?;
+    ensure!(error.to_string().contains("the signer cannot take the key"), "{error}");
+    ensure!(fs::read_to_string(node.config_file())? == before);
+    fs::remove_dir(trial)?;
     cluster.say(&run(move_in, &variables, dir).await?);
     ensure!(!dir.join("validator.key").exists() && !dir.join("validator.key.guard").exists());
     wait_role(cluster, MOVED, "active").await?;
@@ -66,6 +71,20 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     cluster.submit(chain.rpc(), &pending).await?;
     wait_acceptances(chain.rpc(), pending.hash, cluster.size()).await?;
 
+    let l2 = Account::bank(&cluster.node(OBSERVER)?.rpc_url())?;
+    wait_until("a block pays its tips to the owner", LIMIT, async || {
+        let latest = l2.provider().get_block(BlockId::latest()).await?;
+        Ok(latest.filter(|block| block.header.beneficiary == owner))
+    })
+    .await?;
+    l2.send_ether(validator, parse_ether("1")?).await?;
+    let sweep = format!("validator sweep --node {} --to", cluster.node(OBSERVER)?.rpc_url());
+    let thief =
+        ande(cluster, MOVED, &format!("{sweep} {}", cluster.node(OBSERVER)?.address())).await;
+    ensure!(thief.is_err_and(|error| error.to_string().contains("set payout")));
+    ande(cluster, MOVED, &format!("{sweep} {owner}")).await?;
+    ensure!(l2.provider().get_balance(validator).await? < parse_ether("0.01")?);
+
     let poster = ande_keys::read_validator_key(&dir.join("poster.key"))?.address();
     ensure!(l1.get_balance(validator).await? < parse_ether("0.01")?);
     wait_until("the posting key has sent a transaction", LIMIT, async || {
@@ -75,6 +94,12 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
 
     let error = ande(cluster, MOVED, "signer move-back").await.err().wrap_err("not allowed")?;
     ensure!(error.to_string().contains("allow-export"), "{error}");
+    // An export would stop the signer, so a file in the way must be noticed before it.
+    let guard = dir.join("validator.key.guard");
+    ande_keys::write_secret(&guard, "another file")?;
+    let error = ande(cluster, MOVED, "signer move-back").await.err().wrap_err("not stored")?;
+    ensure!(error.to_string().contains("nothing was changed"), "{error}");
+    fs::remove_file(guard)?;
     let here = format!("ande-signer --dir {} ", signer.dir.display());
     cluster.say(&run(&move_back.replace("ande-signer ", &here), &variables, dir).await?);
     ensure!(!signer.dir.join("validator.key").exists());
