@@ -70,7 +70,8 @@ async fn the_fund_is_deployed_once_sponsored_and_collected_from() {
     set("anvil_setBalance", json!([FUND, earned])).await;
     let sweep = |more: &[&str]| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
-        command.args(["validator", "sweep", "--node", anvil.url().as_str(), "--signer-key"]);
+        command.args(["validator", "sweep", "--l2-chain-id", "31337"]);
+        command.args(["--node", anvil.url().as_str(), "--signer-key"]);
         command.arg(&file).args(["--to", &heir.to_string()]).args(more).env_remove("ANDE_CONFIG");
         let output = command.output().unwrap();
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()

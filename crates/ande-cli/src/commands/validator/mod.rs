@@ -84,7 +84,7 @@ pub(crate) enum ValidatorCommand {
     /// none. A remote signer pays only the `payout` account in its signer.toml.
     #[command(after_help = "Examples:\n  \
         ande validator sweep --config node.toml --keystore owner.json\n  \
-        ande validator sweep --node https://rollup.example --signer-key old.key --keystore owner.json")]
+        ande validator sweep --config node.toml --signer-key old.key --keystore owner.json")]
     Sweep(SweepArgs),
     /// Unjail a validator; a running node does this automatically
     ///

@@ -36,6 +36,9 @@ pub(crate) struct SweepArgs {
     /// JSON-RPC endpoint of a rollup node [default: the configured node]
     #[arg(long, value_name = "URL")]
     node: Option<Url>,
+    /// Chain ID of the rollup [default: that of the configuration]
+    #[arg(long, value_name = "ID")]
+    l2_chain_id: Option<u64>,
     /// Key file of the voting key [default: the configuration's validator key or signer]
     #[arg(long, value_name = "FILE")]
     signer_key: Option<PathBuf>,
@@ -53,6 +56,8 @@ pub(crate) struct SweepArgs {
 struct Account {
     key: Box<dyn StatementSigner>,
     rollup: DynProvider,
+    /// Not taken from the node, which could name L1 and so get signatures that are valid there.
+    chain_id: u64,
 }
 
 impl SweepArgs {
@@ -64,6 +69,8 @@ impl SweepArgs {
                 config.as_ref().wrap_err("no voting key: pass --config or --signer-key")?,
             )?,
         };
+        let chain_id = self.l2_chain_id.or(config.as_ref().map(|it| it.chain.l2_chain_id));
+        let chain_id = chain_id.wrap_err("no chain ID: pass --config or --l2-chain-id")?;
         let url = match (self.node, config) {
             (Some(url), _) => url,
             (None, config) => {
@@ -78,7 +85,7 @@ impl SweepArgs {
             !to.is_zero() && to != from,
             "{to} cannot be the recipient; pass another with --to"
         );
-        let account = Account { key, rollup: provider(&url)? };
+        let account = Account { key, rollup: provider(&url)?, chain_id };
         let (refunds, owed) =
             account.refunds().await.wrap_err_with(|| format!("cannot read {url}"))?;
         if !self.dry_run && !refunds.is_zero() {
@@ -125,7 +132,7 @@ impl Account {
         let gas = self.rollup.estimate_gas(request).await.map_err(|error| refused(error.into()))?;
         let fees = self.rollup.estimate_eip1559_fees().await?;
         Ok(TxEip1559 {
-            chain_id: self.rollup.get_chain_id().await?,
+            chain_id: self.chain_id,
             nonce: self.rollup.get_transaction_count(from).await?,
             // The estimate of a transfer has no ether, which a contract may need gas to accept.
             gas_limit: gas.saturating_mul(2),
@@ -157,7 +164,7 @@ impl Account {
         if !missing.is_zero() {
             let remedy = "the voting key has no gas: pass --key or --keystore of an account with \
                           ether on the rollup";
-            let gas_money = Call::raw(from, Bytes::new()).value(missing);
+            let gas_money = Call::raw(from, Bytes::new()).value(missing).chain_id(self.chain_id);
             send(&self.rollup, &gas_money, payer.wrap_err(remedy)?).await.wrap_err(remedy)?;
         }
         let transaction = transaction.into_signed(signature).into();
