@@ -253,6 +253,12 @@ impl CheckpointService {
             let reason = format!("{me} is not in the validator set of epoch {}", set.epoch);
             return Err(PeerRefusal::Invalid(reason));
         }
+        // A sole validator's signatures leave its node only in its own L1 transactions, and nobody
+        // else could sign the batch.
+        if set.committee.size() > 1 {
+            let checked = self.signer.check_batch(header).await;
+            checked.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
+        }
         Ok(set)
     }
 

@@ -21,8 +21,8 @@ pub struct RawKeys {
     /// start.
     pub validator_password: Option<PathBuf>,
     /// Slashing protection file, which records what the validator key last signed and so prevents
-    /// double signing. The default is `<validator>.guard`. Always move this file together with the
-    /// key, and never restore it from a backup.
+    /// double signing. The default is `<validator>.guard`. Move this file together with the key. A
+    /// node whose file is missing or old waits until it is safe to vote.
     pub guard: Option<PathBuf>,
     /// File with the ed25519 key that identifies the node to its peers. Validators require it.
     /// Followers do not.

@@ -53,6 +53,7 @@ mod evidence;
 mod height_rules;
 mod leadership_transfer;
 mod ports;
+mod seen_votes;
 mod signer;
 mod slashing_protection;
 mod view;
@@ -67,6 +68,7 @@ pub use ports::{
     BatchRoom, Heads, ListIngress, PeerAddress, PoolStatus, PooledEntry, SubmitError,
     TransactionIngress,
 };
+pub use seen_votes::SeenVotes;
 pub use signer::{ConsensusSigner, NoSigner, SignError};
 pub use slashing_protection::{HighWater, SlashingProtection, VoteHistory};
 pub use view::{EnginePhase, SET_PATIENCE, View};

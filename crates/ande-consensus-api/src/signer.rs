@@ -85,6 +85,11 @@ pub trait ConsensusSigner: Send + Sync + 'static {
     /// Signs a vote or proposal.
     async fn sign_vote(&self, vote: &Vote) -> Result<Signature, SignError>;
 
+    /// Fails if the key may have signed a checkpoint of this batch that its records lack.
+    async fn check_batch(&self, _: &BatchHeader) -> Result<(), SignError> {
+        Ok(())
+    }
+
     /// Signs a checkpoint.
     async fn sign_checkpoint(&self, checkpoint: &Checkpoint) -> Result<Signature, SignError>;
 

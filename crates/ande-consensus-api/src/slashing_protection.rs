@@ -56,6 +56,9 @@ pub struct VoteHistory {
     /// Whether the records name the block of each vote of the highest height. The validator then
     /// keeps its Tendermint lock without the WAL.
     pub keeps_lock: bool,
+    /// The era and height up to which votes are [closed](SlashingProtection::close_votes).
+    #[serde(default)]
+    pub closed: Option<(Era, Height)>,
 }
 
 /// A signer whose records the node can read and extend, in this process or in a remote signer.

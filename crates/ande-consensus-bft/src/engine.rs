@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use ande_consensus_api::{
-    Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, View,
+    Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, SeenVotes,
+    View,
 };
 use ande_primitives::NodeId;
 use async_trait::async_trait;
@@ -38,6 +39,7 @@ pub struct BftEngine {
     links: Option<Arc<dyn ShareLinks>>,
     handed: Option<mpsc::Receiver<(NodeId, Bytes)>>,
     view: watch::Sender<View>,
+    seen: SeenVotes,
     platform: Arc<dyn Machine>,
 }
 
@@ -74,6 +76,7 @@ impl BftEngine {
             links: None,
             handed: None,
             view,
+            seen: SeenVotes::default(),
             platform: Arc::new(System),
         })
     }
@@ -95,6 +98,12 @@ impl BftEngine {
         Self { view, ..self }
     }
 
+    /// Records the votes and proposals that the engine verifies in `seen`.
+    #[must_use]
+    pub fn with_seen_votes(self, seen: SeenVotes) -> Self {
+        Self { seen, ..self }
+    }
+
     /// Replaces the network, the WAL file and the blocking threads.
     #[must_use]
     pub fn with_platform(self, platform: Arc<impl Platform + WalStorage>) -> Self {
@@ -114,7 +123,7 @@ impl BftEngine {
         let signer = EngineSigner::new(self.signer.clone(), height_sets.clone(), faults)
             .honouring(earlier.clone());
         let verifier = EngineVerifier::new(domain.clone(), height_sets.clone())
-            .informing(earlier)
+            .informing(earlier, self.seen.clone())
             .on(self.platform.clone());
 
         let node_key = &self.config.node_key;

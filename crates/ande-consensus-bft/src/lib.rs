@@ -87,7 +87,7 @@ pub use config::BftConfig;
 pub use engine::BftEngine;
 #[cfg(feature = "test-support")]
 pub use forgery::forge_proposal;
-pub use log_file::recover_log;
+pub use log_file::{note_logged_votes, read_log, recover_log};
 pub use metrics::export_metrics;
 #[cfg(feature = "test-support")]
 pub use network::Flooder;

@@ -6,14 +6,22 @@
 use std::{
     fs, io,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
-use ande_primitives::{Height, Signature};
+use ande_consensus_api::SeenVotes;
+use ande_primitives::{Domain, EpochSet, Height, Signature};
 use malachitebft_core_consensus::Input;
 use malachitebft_engine::wal::decode_entry;
 use tracing::warn;
 
-use crate::{codec::Codec, context::Ctx, scheme::EngineSignature};
+use crate::{
+    codec::Codec,
+    context::Ctx,
+    height_sets::HeightSets,
+    scheme::EngineSignature,
+    signing::{EarlierVotes, EngineVerifier},
+};
 
 /// Size of the file header: version and height.
 pub(crate) const HEADER: usize = 12;
@@ -82,6 +90,36 @@ pub fn usable(log: &[u8], last_vote: Option<(Height, Signature)>) -> Option<(Hei
     // The WAL is synced before a vote is signed, and again right after that vote's entry. So only
     // the entry of the last vote can be missing.
     (lacking.is_none() || log.len() - end <= VOTE_ENTRY).then_some((height, end))
+}
+
+/// Reads the WAL in `dir`. An unreadable WAL is empty here, and [`recover_log`] reports the error.
+#[must_use]
+pub fn read_log(dir: &Path) -> Vec<u8> {
+    fs::read(log_path(dir)).unwrap_or_default()
+}
+
+/// Records in `seen` the votes that a WAL has for `height`, whose validator set is `set`.
+/// When all validators restart together, they can then report those votes to each other before
+/// their engines run.
+pub fn note_logged_votes(
+    log: &[u8],
+    domain: Domain,
+    (height, set): (Height, Arc<EpochSet>),
+    seen: &SeenVotes,
+) {
+    let sets = HeightSets::default();
+    sets.insert(height, set);
+    let verifier =
+        EngineVerifier::new(domain, sets).informing(EarlierVotes::default(), seen.clone());
+    let mut place = HEADER;
+    while let Some(entry) = entry_at(log, place) {
+        place += ENTRY_HEADER + entry.len();
+        match decode_entry(&Codec, entry) {
+            Ok(Input::<Ctx>::Vote(it)) => verifier.is_vote_by(&it, &it.signature, it.signer.0),
+            Ok(Input::Proposal(it)) => verifier.is_proposal_by(&it, &it.signature, it.proposer.0),
+            _ => continue,
+        };
+    }
 }
 
 /// Returns the payload of the entry at offset `place`, if that entry is complete. Malachite writes

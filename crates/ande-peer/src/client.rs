@@ -17,11 +17,12 @@ use url::Url;
 use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
     MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
-    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead,
-    TransactionList, answer_message,
+    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, Subject,
+    TransactionList, Witness, answer_message,
     body_hash::Blake3Peers,
     content_digest, hello_digest,
     wire::{hex_header, signature_header},
+    witness::Report,
 };
 
 /// Bytes of transactions put into one message.
@@ -128,6 +129,29 @@ impl PeerClient {
     /// # Errors
     /// Any [`PeerError`]. [`PeerError::WrongPeer`] and [`PeerError::WrongChain`] name both values.
     pub async fn hello(&self, url: &Url, expected: NodeId) -> Result<Hello, PeerError> {
+        Ok(self.greet(url, expected, None).await?.0)
+    }
+
+    /// Requests a node's [`Hello`] together with what the node has seen of `subject`.
+    ///
+    /// # Errors
+    /// The same errors as [`hello`](Self::hello).
+    pub async fn witness(
+        &self,
+        url: &Url,
+        expected: NodeId,
+        subject: Subject,
+    ) -> Result<(Hello, Witness), PeerError> {
+        let query = format!("signer={}&node={}", subject.signer, subject.node);
+        self.greet(url, expected, Some(&query)).await
+    }
+
+    async fn greet(
+        &self,
+        url: &Url,
+        expected: NodeId,
+        query: Option<&str>,
+    ) -> Result<(Hello, Witness), PeerError> {
         self.policy.check(url)?;
         let nonce = rand::random();
         // The signature gets a validator past the rate limit that all other callers share.
@@ -141,14 +165,17 @@ impl PeerClient {
             time_ms: now_ms(),
             nonce,
         };
-        let mut request = self.http.get(join(url, PATH_HELLO)).timeout(self.timeouts.request);
+        let mut target = join(url, PATH_HELLO);
+        target.set_query(query);
+        let mut request = self.http.get(target).timeout(self.timeouts.request);
         for (name, value) in head.headers(&self.key) {
             request = request.header(name, value);
         }
         let response = request.send().await.map_err(|source| unreachable(url, source))?;
         let body = self.read(url, expected, hello_digest(&nonce), response).await?;
-        let hello: Hello = serde_json::from_slice(&body)
-            .map_err(|error| PeerError::Malformed(error.to_string()))?;
+        let malformed = |error: serde_json::Error| PeerError::Malformed(error.to_string());
+        let hello: Hello = serde_json::from_slice(&body).map_err(malformed)?;
+        let Report { witness } = serde_json::from_slice(&body).map_err(malformed)?;
         if hello.node_id != expected {
             return Err(PeerError::WrongPeer {
                 url: url.to_string(),
@@ -165,7 +192,7 @@ impl PeerClient {
         }
         let clock_differs =
             hello.time_ms != 0 && hello.time_ms.abs_diff(now_ms()) > CLOCK_WINDOW_MS;
-        Ok(Hello { clock_differs, ..hello })
+        Ok((Hello { clock_differs, ..hello }, witness.unwrap_or_default()))
     }
 
     /// Sends transactions in order, split into as many messages as their size needs.

@@ -33,6 +33,7 @@ mod replay;
 mod resolver;
 mod server;
 mod wire;
+mod witness;
 
 pub use body_hash::{HEADER_BLAKE3, body_hash};
 pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
@@ -51,3 +52,4 @@ pub use wire::{
     PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, RequestHead, answer_message, content_digest,
     hello_digest,
 };
+pub use witness::{Subject, Witness};

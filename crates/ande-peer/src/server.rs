@@ -14,7 +14,7 @@ use async_trait::async_trait;
 use axum::{
     Router,
     body::{Body, HttpBody as _},
-    extract::{Request, State},
+    extract::{Query, Request, State},
     http::Response,
     routing::{get, post},
 };
@@ -25,12 +25,13 @@ use crate::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_BLAKE3, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
     HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH,
     PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal,
-    RequestHead, TransactionList, answer_message,
+    RequestHead, Subject, TransactionList, Witness, answer_message,
     body_budget::BodyBudget,
     body_hash::is_hash_of,
     content_digest, hello_digest,
     replay::{Fresh, ReplayCache},
     wire::{hex_header, node_id_header, number_header, signature_header},
+    witness::{Greeting, Report},
 };
 
 /// Nodes whose requests are served: the members of the validator sets in use. Updated while
@@ -47,6 +48,11 @@ const STATES_BEFORE_CLEANING: usize = 1024;
 pub trait PeerHandler: Send + Sync + 'static {
     /// Returns this node's [`Hello`], which anybody may request.
     async fn hello(&self) -> Hello;
+
+    /// Returns what this node has seen of a validator. Anybody may request it with the hello.
+    fn witness(&self, _subject: Subject) -> Witness {
+        Witness::default()
+    }
 
     /// Takes transactions that `from` already acknowledged to its clients.
     async fn transactions(&self, from: NodeId, transactions: Vec<Bytes>)
@@ -172,6 +178,7 @@ type Answer = (u16, Vec<u8>);
 
 async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
     let nonce = hex_header::<16>(request.headers(), HEADER_NONCE);
+    let subject = Query::<Subject>::try_from_uri(request.uri()).ok();
     // Anybody can use up the shared limit. An allowed peer then gets through with its signature.
     let has_token = server.hellos.lock().take(Instant::now());
     if !has_token && server.accept(PATH_HELLO, request).await.is_err() {
@@ -181,7 +188,8 @@ async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<
         return unsigned(&TurnedAway(400, "a hello request needs a nonce of 16 bytes in hex"));
     };
     let hello = server.handler.hello().await;
-    match serde_json::to_vec(&hello) {
+    let report = Report { witness: subject.map(|subject| server.handler.witness(subject.0)) };
+    match serde_json::to_vec(&Greeting { hello, report }) {
         Ok(body) => server.signed(hello_digest(&nonce), (200, body)),
         Err(_) => unsigned(&TurnedAway(500, "the hello response cannot be encoded")),
     }

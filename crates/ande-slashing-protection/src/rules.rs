@@ -165,6 +165,7 @@ impl Rules {
             high_water: self.high_water(),
             last_vote: last.map(|record| (record.slot.height, record.signed.signature)),
             keeps_lock,
+            closed: self.vote_floor,
         }
     }
 

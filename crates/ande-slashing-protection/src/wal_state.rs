@@ -5,7 +5,7 @@ use ande_primitives::{Era, Height};
 
 /// The state of the consensus WAL, compared with the votes that the key has signed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WalState {
+pub(crate) enum WalState {
     /// The engine may replay the WAL.
     Usable,
     /// The key voted for the next height in an era that has ended. The engine would replay the
@@ -19,8 +19,7 @@ pub enum WalState {
 impl WalState {
     /// `high` is the key's highest vote, `logged` the height of the WAL, and `next` the height after
     /// the stored chain.
-    #[must_use]
-    pub fn of(
+    pub(crate) fn of(
         high: Option<HighWater>,
         logged: Option<Height>,
         next: Height,

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::{Address as ChainAddress, B256, map::HashMap};
+use ande_consensus_api::{SeenVotes, SignedVote};
 use ande_primitives::{
     Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature, Vote as ChainVote,
 };
@@ -34,6 +35,7 @@ pub(crate) struct EngineVerifier {
     height_sets: HeightSets,
     pub legacy: LegacySigners,
     earlier: EarlierVotes,
+    seen: SeenVotes,
     platform: Arc<dyn Platform>,
     /// The network verifies a vote before relaying it. Malachite then asks again, and once more for each certificate.
     recovered: Arc<Mutex<HashMap<(B256, Signature), ChainAddress>>>,
@@ -48,15 +50,16 @@ impl EngineVerifier {
             height_sets,
             legacy: LegacySigners::default(),
             earlier: EarlierVotes::default(),
+            seen: SeenVotes::default(),
             platform: Arc::new(System),
             recovered: Arc::default(),
             last: Arc::default(),
         }
     }
 
-    /// Reports each valid vote to `earlier`, before Malachite can act on that vote.
-    pub(crate) fn informing(self, earlier: EarlierVotes) -> Self {
-        Self { earlier, ..self }
+    /// Reports each valid vote to `earlier` and `seen`, before Malachite can act on that vote.
+    pub(crate) fn informing(self, earlier: EarlierVotes, seen: SeenVotes) -> Self {
+        Self { earlier, seen, ..self }
     }
 
     /// Recovers signers with `platform`.
@@ -77,7 +80,10 @@ impl EngineVerifier {
         let valid = chain_vote(&self.height_sets, vote).filter(|vote| {
             signature.binding.is_none() && self.is_by(self.digest(*vote), &signature.main, signer)
         });
-        valid.inspect(|vote| self.earlier.note(vote, signer)).is_some()
+        let Some(vote) = valid else { return false };
+        self.earlier.note(&vote, signer);
+        self.seen.note(signer, SignedVote { vote, signature: signature.main });
+        true
     }
 
     /// The member of the validator set that signed a part.
@@ -136,8 +142,12 @@ impl EngineVerifier {
             return false;
         };
         let message = binding_message(&vote, proposal.pol_round, proposal.proposer);
-        self.is_by(self.domain.vote_digest(&vote), &signature.main, signer)
-            && self.is_by(self.domain.engine_digest(PROPOSAL_TAG, &message), &binding, signer)
+        let is_valid = self.is_by(self.domain.vote_digest(&vote), &signature.main, signer)
+            && self.is_by(self.domain.engine_digest(PROPOSAL_TAG, &message), &binding, signer);
+        if is_valid {
+            self.seen.note(signer, SignedVote { vote, signature: signature.main });
+        }
+        is_valid
     }
 
     /// As [`Certificate::verify`], without recovering again the signers of votes that were checked.

@@ -26,8 +26,7 @@ pub(super) const ALERTS: &[Alert] = &[
              contract deployment is wrong. A restart fixes neither: follow the remedy in the last \
              lines of the log.",
             "After any other exit, start the node again with the same data directory, key and \
-             [slashing protection](../validators/slashing-protection.md) file. Never restore that \
-             file from a backup, and never start a second node with the same key.",
+             [slashing protection](../validators/slashing-protection.md) file.",
             "If the process hangs, send SIGTERM, wait for it to drain and exit, then start it \
              again.",
         ],

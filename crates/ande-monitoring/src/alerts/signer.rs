@@ -31,8 +31,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "If the signer cannot write or cannot use its token, free disk space or reconnect the \
              token. The signer needs no restart.",
             "If the signer's machine is lost, [rotate to a new key](../validators/rotate-keys.md). \
-             Never run a second [signer](../validators/remote-signer.md) with the same key, and \
-             never restore its slashing protection files from a backup.",
+             Never run a second [signer](../validators/remote-signer.md) with the same key.",
         ],
         hides: &["AndeQuorumAtRisk", "AndeLeaderChurn"],
         case: Case {

@@ -3,12 +3,14 @@
 
 use std::sync::Arc;
 
-use ande_consensus_api::{Application as _, EngineError, OrderingEngine};
+use ande_consensus_api::{Application, EngineError, EnginePhase, OrderingEngine, View};
 use ande_consensus_bft::{BftConfig, BftEngine};
+use ande_follower::FollowEngine;
 use ande_primitives::NodeId;
+use ande_slashing_protection::{GatedSigner, start_up, watch_key};
 use ande_sync::data_dir::ENGINE_DIR;
 use bytes::Bytes;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -17,9 +19,9 @@ use super::{
     follower,
     services::Services,
     share_links::PeerLinks,
-    slashing_protection,
+    slashing_protection::NodeHost,
     standby::{LOST_SIGNER, Standby},
-    voting_key::Place,
+    voting_key::VotingKey,
 };
 use crate::error::NodeError;
 
@@ -33,16 +35,17 @@ pub(super) fn engine(
     handed: mpsc::Receiver<(NodeId, Bytes)>,
 ) -> Result<Box<dyn OrderingEngine>, NodeError> {
     let view = node.view.clone();
-    if node.signer.is_none() {
+    let Some(key) = &node.signer else {
         let engine = follower::engine(node, node.config.follow_sources.clone())?;
         return Ok(Box::new(engine.with_view(view)));
-    }
+    };
     let engine = BftEngine::new(bft_config(node), node.signer(), node.directory.addresses())?;
+    let engine = engine.with_seen_votes(key.gate.seen().clone());
     Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed).with_view(view)))
 }
 
 /// Runs the engine once the node has [caught up](follower::catch_up), a remote signer has granted
-/// it the [lease](Standby), and slashing protection has closed the heights at which a vote is unsafe.
+/// it the [lease](Standby), and slashing protection has found it [safe to sign](start_up).
 ///
 /// # Errors
 /// The HTTP client cannot be set up.
@@ -66,32 +69,14 @@ pub(super) fn start(
         let watch = stop.clone().run_until_cancelled_owned(watch);
         services.spawn_era_watch("other members", watch);
     }
-    let (standby, mut has_forgotten) = match node.signer.as_ref().map(|key| key.place.clone()) {
-        Some(Place::Remote(signer)) => (Some(Standby::start(node, signer, services)?), false),
-        Some(Place::Local { has_forgotten }) => (None, has_forgotten),
-        None => (None, false),
-    };
-    let signer = node.signer.as_ref().map(|key| key.consensus.clone());
-    let (store, freeze, l1) = (node.store.clone(), node.freeze.clone(), node.l1.clone());
-    let (settles, key) = (node.config.settles(), node.signer());
+    let start_up = node.signer.as_ref().map(|key| StartUp::new(node, key, services)).transpose()?;
+    let (freeze, key) = (node.freeze.clone(), node.signer());
     services.spawn("consensus engine", async move {
         freeze.run_until_cancelled(catching_up).await.unwrap_or(Ok(()))?;
         caught_up.cancel();
         let running = async {
-            if let Some(standby) = standby {
-                has_forgotten = standby.follow(application.clone(), &freeze).await?;
-            }
-            if let Some(signer) = signer.as_ref().filter(|_| settles) {
-                let closed = slashing_protection::close_posted_heights(signer, &store, l1);
-                freeze.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
-            }
-            if let Some(signer) = signer.as_deref().filter(|_| has_forgotten) {
-                let next = async {
-                    let start = application.start_height().await.map_err(EngineError::from)?;
-                    Ok(Some(start.set))
-                };
-                let closed = slashing_protection::close_forgotten_height(signer, &store, next);
-                stop.run_until_cancelled(closed).await.unwrap_or(Ok(()))?;
+            if let Some(start_up) = start_up {
+                start_up.run(application.clone(), &freeze).await?;
             }
             // A frozen node must not start the engine: it would create a new WAL, and the next start
             // would not notice that the old one was lost.
@@ -115,6 +100,66 @@ pub(super) fn start(
         Ok(())
     });
     Ok(())
+}
+
+/// The steps between a validator's catch-up and the start of its BFT engine.
+struct StartUp {
+    standby: Option<Standby>,
+    host: Arc<NodeHost>,
+    gate: Arc<GatedSigner>,
+    follower: FollowEngine,
+    view: watch::Sender<View>,
+}
+
+impl StartUp {
+    /// Also starts the service that restarts the node when another process votes with its key.
+    fn new(node: &Node, key: &VotingKey, services: &mut Services) -> Result<Self, NodeError> {
+        let (host, gate) = (Arc::new(NodeHost::new(node, key)), key.gate.clone());
+        let (watched, stop) = ((host.clone(), gate.clone()), node.stop.clone());
+        services.spawn("key watch", async move {
+            let found = stop.run_until_cancelled(watch_key(&*watched.0, &watched.1)).await;
+            found.map_or(Ok(()), |()| Err(NodeError::Restart("another process uses the key")))
+        });
+        let standby = key.remote().map(|signer| Standby::start(node, signer.clone(), services));
+        let (follower, view) = (follower::engine(node, Vec::new())?, node.view.clone());
+        let follower = follower.with_view(view.clone());
+        Ok(Self { standby: standby.transpose()?, host, gate, follower, view })
+    }
+
+    /// Follows the chain for as long as the node must not vote. Returns early if `freeze` is cancelled.
+    async fn run(
+        self,
+        chain: Arc<dyn Application>,
+        freeze: &CancellationToken,
+    ) -> Result<(), NodeError> {
+        let Self { standby, host, gate, follower, view } = self;
+        if let Some(standby) = standby {
+            standby.follow(chain.clone()).await?;
+        }
+        let done = freeze.child_token();
+        let check = async {
+            let checked = done.run_until_cancelled(start_up(&host, &gate)).await;
+            done.cancel();
+            checked.unwrap_or(Ok(()))
+        };
+        let follow = async {
+            let is_waiting = async {
+                drop(view.subscribe().wait_for(|view| view.abstention.is_some()).await);
+            };
+            if done.run_until_cancelled(is_waiting).await.is_some() {
+                Box::new(follower).run(chain, done.clone()).await?;
+            }
+            Ok(())
+        };
+        tokio::try_join!(check, follow)?;
+        view.send_modify(|view| {
+            if view.phase != EnginePhase::Starting {
+                view.phase = EnginePhase::Idle;
+            }
+            (view.heard, view.refusal, view.abstention) = Default::default();
+        });
+        Ok(())
+    }
 }
 
 fn bft_config(node: &Node) -> BftConfig {

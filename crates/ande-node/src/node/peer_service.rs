@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use alloy_primitives::{B256, Bytes};
 use ande_batcher::CheckpointService;
-use ande_consensus_api::{SubmitError, TransactionIngress};
+use ande_consensus_api::{SeenVotes, SubmitError, TransactionIngress, View};
 use ande_delay::Collector;
 use ande_fees::report_hash;
 use ande_forks::ForkOutlook;
 use ande_l1::L1View;
-use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal};
+use ande_peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal, Subject, Witness};
 use ande_primitives::{BatchHeader, NodeId, Signature, SignedAcceptance};
 use ande_sequencer::NextReports;
 use ande_store::Store;
@@ -24,6 +24,8 @@ pub(super) struct PeerService {
     pub(super) hello: Hello,
     pub(super) l1: watch::Receiver<L1View>,
     pub(super) store: Store,
+    pub(super) view: watch::Receiver<View>,
+    pub(super) seen: SeenVotes,
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) reports: watch::Receiver<NextReports>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
@@ -51,6 +53,11 @@ impl PeerHandler for PeerService {
         let height = self.store.latest();
         let (era, time_ms) = (self.store.era_of(height), ande_clock::now_ms());
         Hello { height, votes_from, era, forks, forced, reports, time_ms, ..self.hello.clone() }
+    }
+
+    fn witness(&self, Subject { signer, node }: Subject) -> Witness {
+        let vote = self.seen.latest(signer).map(|signed| (signed.vote, signed.signature));
+        Witness::new(vote, self.view.borrow().peers.contains(&node))
     }
 
     async fn transactions(

@@ -63,6 +63,8 @@ pub(super) fn start(
         PeerAuth::new(keys.node.clone(), config.chain.l2_chain_id, node.directory.allowed()),
         Arc::new(PeerService {
             hello: hello(node),
+            view: node.view.subscribe(),
+            seen: node.signer.as_ref().map(|key| key.gate.seen().clone()).unwrap_or_default(),
             l1: node.l1.clone(),
             store: store.clone(),
             forks: chain.outlook.subscribe(),

@@ -4,29 +4,23 @@
 //! When it loses the lease it restarts and follows again, so that the next engine starts from the
 //! signer's records instead of its own outdated state.
 
-use std::{path::PathBuf, sync::Arc};
+use std::sync::Arc;
 
 use ande_consensus_api::{Application, EnginePhase, OrderingEngine as _, View};
 use ande_follower::FollowEngine;
 use ande_peer::PeerTarget;
 use ande_signing::{Position, RemoteSigner};
 use ande_store::Store;
-use ande_sync::data_dir::ENGINE_DIR;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::{Node, follower, services::Services, slashing_protection::reconcile_wal};
+use super::{Node, follower, services::Services};
 use crate::error::NodeError;
 
 /// The error with which a node that has lost the lease restarts.
 pub(super) const LOST_SIGNER: NodeError = NodeError::Restart("the node has lost its signer");
 
 pub(super) struct Standby {
-    signer: Arc<RemoteSigner>,
     follower: FollowEngine,
-    store: Store,
-    wal: PathBuf,
-    view: watch::Sender<View>,
     /// Cancelled to start claiming the lease.
     is_ready: CancellationToken,
     /// Cancelled when the node has the lease, or when its engine must stop.
@@ -45,11 +39,7 @@ impl Standby {
     ) -> Result<Self, NodeError> {
         let follower = follower::engine(node, node.config.follow_sources.clone())?;
         let this = Self {
-            signer: signer.clone(),
             follower: follower.with_view(node.view.clone()),
-            store: node.store.clone(),
-            wal: node.config.data_dir.join(ENGINE_DIR),
-            view: node.view.clone(),
             is_ready: CancellationToken::new(),
             stop_following: node.freeze.child_token(),
         };
@@ -74,23 +64,13 @@ impl Standby {
         Ok(this)
     }
 
-    /// Follows the chain until the node has the lease. Returns whether the consensus WAL lacks votes
-    /// that the validator has signed. Returns early if `freeze` is cancelled.
+    /// Follows the chain until the node has the lease, or until its engine must stop.
     ///
     /// # Errors
-    /// A certified block is invalid, or the WAL cannot be repaired.
-    pub(super) async fn follow(
-        self,
-        chain: Arc<dyn Application>,
-        freeze: &CancellationToken,
-    ) -> Result<bool, NodeError> {
+    /// A certified block is invalid.
+    pub(super) async fn follow(self, chain: Arc<dyn Application>) -> Result<(), NodeError> {
         self.is_ready.cancel();
-        Box::new(self.follower).run(chain, self.stop_following).await?;
-        self.view.send_modify(|view| {
-            (view.phase, view.heard, view.refusal) = (EnginePhase::Idle, Default::default(), None);
-        });
-        let reconciled = reconcile_wal(&self.wal, &*self.signer, &self.store);
-        freeze.run_until_cancelled(reconciled).await.unwrap_or(Ok(false))
+        Ok(Box::new(self.follower).run(chain, self.stop_following).await?)
     }
 }
 

@@ -3,34 +3,25 @@
 use std::sync::Arc;
 
 use ande_config::NodeConfig;
-use ande_consensus_api::SlashingProtection;
+use ande_consensus_api::{ConsensusSigner, SlashingProtection};
+use ande_consensus_bft::{note_logged_votes, read_log};
 use ande_signing::{RemoteSigner, StatementSigner};
+use ande_slashing_protection::{GatedSigner, GuardedSigner, unknown_height};
 use ande_store::Store;
 use ande_sync::data_dir::ENGINE_DIR;
 
-use super::{
-    keys::{Keys, Validator},
-    slashing_protection::{open_guard, reconcile_wal},
-};
+use super::keys::{Keys, Validator};
 use crate::error::NodeError;
 
 #[derive(Clone)]
 pub(super) struct VotingKey {
-    /// Signs votes and checkpoints.
-    pub(super) consensus: Arc<dyn SlashingProtection>,
+    /// Signs votes and checkpoints once the start-up has found that safe.
+    pub(super) gate: Arc<GatedSigner>,
+    /// The gate as a trait object.
+    pub(super) consensus: Arc<dyn ConsensusSigner>,
     /// Signs everything else.
     pub(super) statements: Arc<dyn StatementSigner>,
-    pub(super) place: Place,
-}
-
-#[derive(Clone)]
-pub(super) enum Place {
-    Local {
-        /// Whether the consensus WAL lacks votes that the validator has signed.
-        has_forgotten: bool,
-    },
-    /// The WAL is reconciled when the node gets the signer's lease.
-    Remote(Arc<RemoteSigner>),
+    remote: Option<Arc<RemoteSigner>>,
 }
 
 impl VotingKey {
@@ -44,29 +35,43 @@ impl VotingKey {
         keys: &Keys,
         store: &Store,
     ) -> Result<Option<Self>, NodeError> {
-        Ok(match &keys.validator {
-            None => None,
+        let (latest, domain) = (store.latest(), config.domain());
+        let key = match &keys.validator {
+            None => return Ok(None),
             Some(Validator::Local(key)) => {
-                let guard = open_guard(key, config.domain(), &config.keys.guard, store)?;
-                let wal = config.data_dir.join(ENGINE_DIR);
-                let place =
-                    Place::Local { has_forgotten: reconcile_wal(&wal, &guard, store).await? };
-                Some(Self { consensus: Arc::new(guard), statements: Arc::new(key.clone()), place })
+                let unknown = unknown_height(latest, |height| store.era_of(height));
+                let path = &config.keys.guard;
+                let guard = GuardedSigner::open_or_close(key.clone(), domain, path, unknown)?;
+                Self::new(Arc::new(guard), Arc::new(key.clone()), None)
             }
             Some(Validator::Remote(signer)) => {
-                let remote =
-                    RemoteSigner::new(signer, &keys.node, config.name.clone(), config.domain());
+                let remote = RemoteSigner::new(signer, &keys.node, config.name.clone(), domain);
                 let remote = Arc::new(remote?);
-                let place = Place::Remote(remote.clone());
-                Some(Self { consensus: remote.clone(), statements: remote, place })
+                Self::new(remote.clone(), remote.clone(), Some(remote))
             }
-        })
+        };
+        // Other validators may ask for their last votes as soon as this node listens.
+        let seen = key.gate.seen();
+        if let Some(last) = store.commit_at(latest).await? {
+            seen.note_certificate(&last.certificate);
+        }
+        if let Some(set) = store.set_at(latest.next()).await? {
+            let wal = read_log(&config.data_dir.join(ENGINE_DIR));
+            note_logged_votes(&wal, config.domain(), (latest.next(), set), seen);
+        }
+        Ok(Some(key))
+    }
+
+    fn new(
+        protection: Arc<dyn SlashingProtection>,
+        statements: Arc<dyn StatementSigner>,
+        remote: Option<Arc<RemoteSigner>>,
+    ) -> Self {
+        let gate = Arc::new(GatedSigner::new(protection));
+        Self { consensus: gate.clone(), gate, statements, remote }
     }
 
     pub(super) const fn remote(&self) -> Option<&Arc<RemoteSigner>> {
-        match &self.place {
-            Place::Local { .. } => None,
-            Place::Remote(signer) => Some(signer),
-        }
+        self.remote.as_ref()
     }
 }

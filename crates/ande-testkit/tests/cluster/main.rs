@@ -1,5 +1,6 @@
 //! Clusters of real processes.
 
+mod backups;
 mod bridge;
 mod celestia;
 mod client;

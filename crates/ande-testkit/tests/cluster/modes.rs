@@ -386,30 +386,27 @@ async fn a_lost_majority_is_replaced_in_a_height_that_has_begun() -> Result<()> 
             let (first, second) = (wallet.next_transfer()?, wallet.next_transfer()?);
             cluster.wait_in_sync(LIMIT).await?;
             cluster.kill(0).await?;
-            cluster.stop(2).await?;
-            cluster.submit(&cluster.rpc(1)?, &second).await?;
             cluster.kill(1).await?;
-            cluster.restart(2)?;
             let rpc = cluster.rpc(2)?;
-            let taken = async || Ok(cluster.submit(&rpc, &first).await.ok());
-            wait_until("the last node takes a transaction", LIMIT, taken).await?;
+            let guard = cluster.node(2)?.dir().join("validator.key.guard");
+            let before = std::fs::read(&guard)?;
+            cluster.submit(&rpc, &first).await?;
+            let voted = async || Ok((std::fs::read(&guard)? != before).then_some(()));
+            wait_until("the last node votes", LIMIT, voted).await?;
             let open = rpc.height().await? + 1;
-            let guard =
-                cluster.cluster().nodes()[2].config_file().with_file_name("validator.key.guard");
-            for members in [&[0, 2][..], &[2]] {
-                cluster.stop(2).await?;
-                let before = std::fs::read(&guard)?;
-                for index in [1, 2] {
-                    name_members(cluster, index, open, members)?;
-                }
-                cluster.restart(2)?;
-                let voted = async || Ok((std::fs::read(&guard)? != before).then_some(()));
-                wait_until("it votes in the new era", LIMIT, voted).await?;
+            cluster.stop(2).await?;
+            cluster.restart(1)?;
+            let taken = async || Ok(cluster.submit(&cluster.rpc(1)?, &second).await.ok());
+            wait_until("a lost node takes a transaction", LIMIT, taken).await?;
+            cluster.kill(1).await?;
+            for index in [1, 2] {
+                name_members(cluster, index, open, &[2])?;
             }
+            cluster.restart(2)?;
             let included = async || Ok(rpc.transaction_height(first.hash).await.ok().flatten());
             wait_until("it makes blocks alone", LIMIT, included).await?;
             let header = cluster.chain(2)?.block(open).await?.wrap_err("no block")?.header;
-            ensure!(header.era.0 == 2, "era {}", header.era);
+            ensure!(header.era.0 == 1, "era {}", header.era);
 
             cluster.restart(1)?;
             let included = async || Ok(rpc.transaction_height(second.hash).await?);

@@ -223,8 +223,10 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
             }
             let process = cluster.processes().node_mut(LOST)?.process().wrap_err("not started")?;
             let has_waited =
-                async || Ok(process.log_since_start().contains("has no votes yet").then_some(()));
-            wait_until("the new guard waits for the settlement chain", LIMIT, has_waited).await?;
+                async || Ok(process.log_since_start().contains("lacked this vote").then_some(()));
+            wait_until("the node notices the loss of its file", LIMIT, has_waited).await?;
+            // It signs no batch from before the loss.
+            cluster.wait_batched(cluster.height().await, LIMIT).await?;
             // They are needed: without them there are not two thirds of the votes.
             cluster.kill(SOURCE).await?;
             let load = cluster.load_without(Some(SOURCE), 50).await?;
