@@ -3,12 +3,12 @@
 # to find it. Each patch is applied to the working tree and reverted afterwards.
 #
 # Usage: crates/ande-sim/mutants/run.sh [name...]
-#   SEEDS  the number of seeds after which a fault counts as missed (default 5000)
+#   SEEDS  the number of seeds after which a fault counts as missed (default 10000)
 #   SIM    the command that builds and runs the simulator (default: cargo xtask sim)
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 directory=crates/ande-sim/mutants
-seeds=${SEEDS:-5000}
+seeds=${SEEDS:-10000}
 if [ $# -eq 0 ]; then
   set -- $(basename --multiple --suffix .patch "$directory"/*.patch)
 fi

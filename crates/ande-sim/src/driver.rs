@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use alloy_primitives::Bytes;
+use ande_consensus_api::SlashingProtection as _;
 use ande_primitives::Height;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,7 @@ use tokio::time::Instant;
 
 use crate::{
     Fault, Invariant, Scenario, Violation,
+    backup::restore_later,
     fault::{Kind, Moment},
     l1::{self, Call},
     node::Node,
@@ -114,6 +116,7 @@ async fn inject(world: &'static World, fault: &Fault) {
         Kind::L1Reorg(depth) => world.l1.lock().reorg(world, *depth),
         Kind::SetChange(stakes) => world.l1.lock().mempool.push(Call::SetStakes(stakes.clone())),
         Kind::NewEra => world.l1.lock().mempool.push(Call::BeginEra),
+        Kind::Restore => restore_later(world, fault).await,
         _ => {}
     }
     for node in fault.nodes.iter().map(|index| &world.nodes[index]) {
@@ -128,9 +131,21 @@ async fn inject(world: &'static World, fault: &Fault) {
                 node.stay_down(if matches!(fault.kind, Kind::Silence) { u64::MAX } else { until });
                 node.process().inspect(|process| process.stop.cancel());
             }
+            Kind::SignerRestart => restart_signer(world, node.key).await,
             Kind::Flood => drop(tokio::spawn(world.network.flood(world, node.index, until))),
             _ => {}
         }
+    }
+}
+
+/// Restarts a key's remote signer, and checks that its disk has what the signer knew.
+async fn restart_signer(world: &World, key: usize) {
+    let signer = &world.signers[&key];
+    let history = async || signer.guard().history().await.ok();
+    let before = history().await;
+    signer.restart();
+    if history().await != before {
+        world.fail(Invariant::Durability, format!("the signer of key {key} forgot {before:?}"));
     }
 }
 
@@ -141,7 +156,10 @@ async fn submit_transactions(world: &World, acknowledged: &Mutex<Vec<Bytes>>) {
         let pause = world.random().within(1..1_500);
         sleep(pause).await;
         let node = &world.nodes[world.random().index(world.nodes.len())];
-        let Some(process) = node.process().filter(|_| world.is_honest(node.key)) else { continue };
+        // A restored node loses its journal.
+        let keeps_journal = !world.scenario.affects(node.index, |it| matches!(it, Kind::Restore));
+        let process = node.process().filter(|_| world.is_honest(node.key) && keeps_journal);
+        let Some(process) = process else { continue };
         let transaction = Bytes::from(format!("transaction of {} ms", now()).into_bytes());
         let journal = || node.change(|store| store.journal.insert(transaction.clone()));
         if process.transact(journal).await.is_ok() {
@@ -177,10 +195,8 @@ fn check_recovered(world: &World, acknowledged: &[Bytes]) -> Result<(), String> 
         return Err(format!("the {} is not final", String::from_utf8_lossy(lost)));
     }
     // A flooder may still be banned.
-    let has_flooded = |node: &Node| {
-        let mut faults = world.scenario.faults.iter();
-        faults.any(|fault| matches!(fault.kind, Kind::Flood) && fault.nodes.has(node.index))
-    };
+    let has_flooded =
+        |node: &Node| world.scenario.affects(node.index, |kind| matches!(kind, Kind::Flood));
     let height = Height(history.finalized.len() as u64);
     for node in world.nodes.iter().filter(|node| world.is_honest(node.key) && !has_flooded(node)) {
         if node.store.lock().commit_at(height).is_none_or(|commit| commit.block.hash() != *last) {

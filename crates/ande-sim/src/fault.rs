@@ -83,6 +83,10 @@ pub(crate) enum Kind {
     Silence,
     /// The node cannot reach its remote signer.
     SignerOutage,
+    /// The node's remote signer stops, and starts again from its disk.
+    SignerRestart,
+    /// The disks of a validator's nodes and signer are copied, and restored when the fault ends.
+    Restore,
     /// The nodes cannot reach L1.
     L1Outage,
     /// L1 drops this many blocks that are not final.
@@ -127,6 +131,8 @@ impl Fault {
             Kind::SlowDisk(_) => "fault: slow disk",
             Kind::Flood => "fault: flood",
             Kind::SignerOutage => "fault: signer outage",
+            Kind::SignerRestart => "fault: signer restart",
+            Kind::Restore => "fault: restored backup",
             Kind::L1Outage => "fault: L1 outage",
             Kind::L1Reorg(_) => "fault: L1 reorg",
             Kind::SetChange(_) => "fault: validator set change",
@@ -161,6 +167,8 @@ impl fmt::Display for Fault {
             Kind::SlowDisk(ms) => write!(f, "syncs of {nodes} take up to {ms} ms"),
             Kind::Flood => write!(f, "{nodes} floods its peers"),
             Kind::SignerOutage => write!(f, "{nodes} cannot reach its signer"),
+            Kind::SignerRestart => write!(f, "the signer of {nodes} is down"),
+            Kind::Restore => write!(f, "{nodes} are backed up, and restored after running on"),
             Kind::L1Outage => write!(f, "{nodes} cannot reach L1"),
             Kind::L1Reorg(depth) => return write!(f, "L1 reorgs {depth} block(s)"),
             Kind::SetChange(stakes) => return write!(f, "the stakes become {stakes:?}"),

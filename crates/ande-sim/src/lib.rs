@@ -10,9 +10,9 @@
 //! | `scenario`, `fault`, `shrink` | draw the cluster and the faults from the seed, and shorten the schedule |
 //! | `driver`, `world` | run the schedule, and hold the state that all nodes share |
 //! | `invariants` | check each signature, commit and final batch when it happens |
-//! | `node`, `process` | start, crash and restart the nodes |
+//! | `node`, `process`, `host`, `backup` | start, crash, restart and restore the nodes |
 //! | `network`, `wal`, `platform` | implement the engine's platform |
-//! | `key`, `signer` | slashing protection's storage, and a remote signer with its lease |
+//! | `key`, `signer`, `remote_signer` | slashing protection's storage, and a remote signer with its lease |
 //! | `chain`, `store`, `poster`, `l1` | stand in for the sequencer, its database, the batcher and the contracts |
 //!
 //! # Determinism
@@ -21,9 +21,11 @@
 //! `select!`. The `ande-sim` binary therefore forks a process for each seed, in which it answers
 //! those calls from [`elapsed`] and from the seed. Without that, a run is not repeatable.
 
+mod backup;
 mod chain;
 mod driver;
 mod fault;
+mod host;
 mod invariants;
 mod key;
 mod l1;
@@ -37,6 +39,7 @@ mod platform;
 mod poster;
 mod process;
 mod random;
+mod remote_signer;
 mod scenario;
 mod shrink;
 mod signer;

@@ -10,12 +10,13 @@ use std::{
 };
 
 use ande_consensus_api::{
-    Application as _, HighWater, OrderingEngine as _, PeerAddress, SlashingProtection as _, View,
+    Application as _, ConsensusSigner as _, HighWater, OrderingEngine as _, PeerAddress, SeenVotes,
+    View,
 };
-use ande_consensus_bft::{BftConfig, BftEngine, platform::usable_wal};
+use ande_consensus_bft::{BftConfig, BftEngine, note_logged_votes};
 use ande_primitives::NodeKey;
 use ande_signing::{CLAIM_INTERVAL, Position};
-use ande_slashing_protection::{StoredRecord, WalState};
+use ande_slashing_protection::{GatedSigner, StoredRecord, start_up, watch_key};
 use libp2p::{PeerId, identity::Keypair};
 use malachitebft_network::PeerIdExt as _;
 use parking_lot::Mutex;
@@ -26,6 +27,7 @@ use crate::{
     Invariant,
     chain::Chain,
     fault::Kind,
+    host::SimulatedHost,
     platform::Simulated,
     poster::Poster,
     process::{Crash, Process},
@@ -56,7 +58,12 @@ pub(crate) struct Node {
     down_until: AtomicU64,
     /// The highest vote that any process of the node has got a signature for.
     highest_vote: Mutex<Option<HighWater>>,
+    /// The time of the last such signature.
+    voted_at: AtomicU64,
 }
+
+/// A copy of a node's disk.
+pub(crate) struct Backup(Store, wal::File, Vec<StoredRecord>, Option<HighWater>);
 
 impl Node {
     pub(crate) fn new(index: usize, key: usize) -> Self {
@@ -76,6 +83,7 @@ impl Node {
             running: Mutex::default(),
             down_until: AtomicU64::new(0),
             highest_vote: Mutex::default(),
+            voted_at: AtomicU64::new(0),
         }
     }
 
@@ -112,6 +120,35 @@ impl Node {
     pub(crate) fn note_vote(&self, vote: HighWater) {
         let mut highest = self.highest_vote.lock();
         *highest = highest.max(Some(vote));
+        self.voted_at.store(now(), Ordering::Relaxed);
+    }
+
+    pub(crate) fn highest_vote(&self) -> Option<HighWater> {
+        *self.highest_vote.lock()
+    }
+
+    pub(crate) fn voted_at(&self) -> u64 {
+        self.voted_at.load(Ordering::Relaxed)
+    }
+
+    /// Whether the node runs and may use its key.
+    pub(crate) fn is_active(&self) -> bool {
+        self.poster().is_some_and(|poster| poster.signer.is_active())
+    }
+
+    /// The votes that the running process has seen.
+    pub(crate) fn seen(&self) -> Option<SeenVotes> {
+        self.poster().map(|poster| poster.signer.seen().clone())
+    }
+
+    pub(crate) fn back_up(&self) -> Backup {
+        let (store, wal) = (self.store.lock().clone(), self.wal.lock().clone());
+        Backup(store, wal, self.records.lock().clone(), self.highest_vote())
+    }
+
+    pub(crate) fn restore(&self, Backup(store, wal, records, highest_vote): Backup) {
+        (*self.store.lock(), *self.wal.lock()) = (store, wal);
+        (*self.records.lock(), *self.highest_vote.lock()) = (records, highest_vote);
     }
 
     /// Starts a new process whenever the last one has ended, as systemd does.
@@ -150,19 +187,25 @@ async fn main(process: Arc<Process>) {
     process.exit();
 }
 
-/// Follows the start-up sequence of `ande-node`.
+/// Starts the services of a node, then the product's [`start_up`], then the engine.
 async fn run(process: &Arc<Process>) -> eyre::Result<()> {
     let (world, node) = (process.world, process.node);
     drop_reorged_blocks(process);
     let signer = Signer::open(process);
-    let (chain, poster) = (Chain::new(process, &signer), Poster::new(process, &signer));
+    let gate = Arc::new(GatedSigner::new(signer.clone()));
+    // Twins are Byzantine, and do not stop when they see each other's votes.
+    let seen = if world.is_honest(node.key) { gate.seen().clone() } else { SeenVotes::default() };
+    note_stored_votes(process, &seen);
+    let (chain, poster) = (Chain::new(process, &signer), Poster::new(process, &gate));
     *node.running.lock() = Some((process.clone(), poster.clone()));
     spawn_service(process, read_l1(process.clone()));
     spawn_service(process, async move { poster.run().await });
 
     let view = watch::Sender::new(View::default());
     if signer.is_remote() {
-        let following = process.stop.run_until_cancelled(stand_by(process, &chain, &signer));
+        let is_alone = || sources(process).next().is_none();
+        let has_lease = || signer.claim(position(node, is_alone())) == Some(true);
+        let following = process.stop.run_until_cancelled(follow(process, &chain, has_lease));
         let Some(()) = following.await.transpose()? else { return Ok(()) };
         let (signer, view) = (signer.clone(), view.subscribe());
         let is_stuck = move || {
@@ -176,7 +219,22 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
             signer.hold_lease(|| position(node, is_stuck())).await;
         });
     }
-    reconcile_wal(process, &signer).await?;
+    let host = Arc::new(SimulatedHost { process: process.clone(), waits: Default::default() });
+    let following = async {
+        host.waits.cancelled().await;
+        follow(process, &chain, || false).await
+    };
+    tokio::select! {
+        biased;
+        () = process.stop.cancelled() => return Ok(()),
+        checked = start_up(&host, &gate) => checked?,
+        followed = following => followed?,
+    }
+    let watched = gate.clone();
+    spawn_service(process, async move {
+        watch_key(&*host, &watched).await;
+        world.count("vote of another process noticed");
+    });
 
     let peers = world.nodes.iter().filter(|other| other.index != node.index).map(|other| {
         let (node_id, signer) = (other.identity.id(), world.keys[other.key].address);
@@ -187,7 +245,8 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
     let name = format!("{process:?}");
     let config =
         BftConfig::new(directory, listen, node.identity.clone(), name, CHAIN_ID, BLOCK_TIME);
-    let engine = BftEngine::new(config, signer, watch::channel(peers.collect()).1)?;
+    let engine = BftEngine::new(config, gate, watch::channel(peers.collect()).1)?;
+    let engine = engine.with_seen_votes(seen);
     let engine = engine.with_view(view).with_platform(Arc::new(Simulated(process.clone())));
     Ok(Box::new(engine).run(chain, process.stop.clone()).await?)
 }
@@ -235,59 +294,44 @@ fn drop_reorged_blocks(process: &Process) {
     }
 }
 
-/// Repairs the WAL, and removes it if it does not match the key's last vote.
-async fn reconcile_wal(process: &Process, signer: &Signer) -> eyre::Result<()> {
-    let (world, node) = (process.world, process.node);
-    let history = signer.guard.history().await?;
-    let (mut wal, mut store) = (node.wal.lock(), node.store.lock());
-    let usable = usable_wal(&wal.cached, history.last_vote);
-    let end = usable.map_or(0, |(_, end)| end);
-    if end < wal.cached.len() {
-        world.count("torn WAL repaired");
-        wal.truncate(end);
+/// Records the votes on the node's disk, so that the node can report them to their signers.
+fn note_stored_votes(Process { world, node, .. }: &Process, seen: &SeenVotes) {
+    let (wal, store) = (node.wal.lock(), node.store.lock());
+    store.commits.last().inspect(|last| seen.note_certificate(&last.certificate));
+    if let Some(set) = store.set_at(store.next()) {
+        note_logged_votes(&wal.cached, world.domain.clone(), (store.next(), set), seen);
     }
-    let logged = usable.map(|(height, _)| height);
-    let state = WalState::of(history.high_water, logged, store.next(), |at| store.era_of(at));
-    if state == WalState::OfEndedEra {
-        world.count("WAL of an ended era removed");
-        store.drop_candidates();
-    }
-    if state != WalState::Usable {
-        wal.truncate(0);
-    }
-    // No fault loses synced data. Only a standby may lack the votes of its key.
-    if state == WalState::LacksVotes && !signer.is_remote() {
-        world.fail(Invariant::Durability, format!("the WAL of {process:?} lacks its votes"));
-    }
-    if let Some(vote) = node.highest_vote.lock().filter(|vote| Some(*vote) > history.high_water) {
-        let detail = format!("the slashing protection of {process:?} has forgotten its {vote}");
-        world.fail(Invariant::Durability, detail);
-    }
-    Ok(())
 }
 
-/// Copies blocks from other nodes until the remote signer grants the lease.
-async fn stand_by(process: &Process, chain: &Chain, signer: &Signer) -> eyre::Result<()> {
-    let (world, node) = (process.world, process.node);
+/// Stands in for the follower engine: copies blocks from other nodes until `is_done`, which is
+/// called whenever no node has a further block.
+async fn follow(process: &Process, chain: &Chain, is_done: impl Fn() -> bool) -> eyre::Result<()> {
+    let node = process.node;
     loop {
-        let sources = || world.reachable(node.index).filter(|other| other.index != node.index);
         let next = {
             let store = node.store.lock();
             let (height, parent) = (store.next(), store.parent().hash);
-            let era = store.l1.as_ref().and_then(|l1| l1.set_at(height)).map(|set| set.era);
-            let mut offers = sources().filter_map(|it| it.store.lock().commit_at(height).cloned());
+            let era = store.set_at(height).map(|set| set.era);
+            let mut offers =
+                sources(process).filter_map(|it| it.store.lock().commit_at(height).cloned());
             offers.find(|it| {
                 (it.block.header.parent_hash, Some(it.block.header.era)) == (parent, era)
             })
         };
         if let Some(commit) = next {
             chain.commit(commit).await?;
-        } else if signer.claim(position(node, sources().next().is_none())) == Some(true) {
+        } else if is_done() {
             return Ok(());
         } else {
             tokio::time::sleep(CLAIM_INTERVAL).await;
         }
     }
+}
+
+/// The other nodes that a process can reach.
+fn sources(process: &Process) -> impl Iterator<Item = &'static Node> {
+    let index = process.node.index;
+    process.world.reachable(index).filter(move |other| other.index != index)
 }
 
 fn position(node: &Node, is_stuck: bool) -> Position {

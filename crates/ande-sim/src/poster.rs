@@ -8,6 +8,7 @@ use ande_batch_codec::{BatchTip, Built};
 use ande_batcher::{CutRules, OpenBatch, attempt, posting_rank};
 use ande_consensus_api::{ConsensusSigner as _, SignError};
 use ande_primitives::{Checkpoint, EpochSet, QuorumCertificate};
+use ande_slashing_protection::GatedSigner;
 use parking_lot::Mutex;
 
 use crate::{
@@ -15,7 +16,6 @@ use crate::{
     fault::{Group, Kind},
     l1::{BLOCK_MS, Call},
     process::Process,
-    signer::Signer,
     world::{now, sleep},
 };
 
@@ -35,12 +35,12 @@ struct Batch {
 /// Cuts, signs and posts the batches of one process.
 pub(crate) struct Poster {
     process: Arc<Process>,
-    signer: Arc<Signer>,
+    pub(crate) signer: Arc<GatedSigner>,
     last_cut: Mutex<Option<Batch>>,
 }
 
 impl Poster {
-    pub(crate) fn new(process: &Arc<Process>, signer: &Arc<Signer>) -> Arc<Self> {
+    pub(crate) fn new(process: &Arc<Process>, signer: &Arc<GatedSigner>) -> Arc<Self> {
         Arc::new(Self {
             process: process.clone(),
             signer: signer.clone(),
@@ -114,6 +114,7 @@ impl Poster {
         let peers = world.reachable(self.process.node.index).filter_map(|node| node.poster());
         let agreeing = Vec::from_iter(peers.filter(|peer| {
             set.committee.get(peer.signer.address()).is_some()
+                && peer.signer.is_active()
                 && peer.cut(tip).is_some_and(|theirs| theirs.built.header == *header)
         }));
         if !world.is_quorum(set, agreeing.iter().map(|peer| peer.process.node.key).collect()) {
@@ -130,7 +131,11 @@ impl Poster {
         };
         let (mut signatures, mut signed, mut conflict) = (Vec::new(), Group::default(), Ok(()));
         for peer in agreeing {
-            match peer.signer.sign_checkpoint(&checkpoint).await {
+            let sign = async {
+                peer.signer.check_batch(header).await?;
+                peer.signer.sign_checkpoint(&checkpoint).await
+            };
+            match sign.await {
                 Ok(signature) => {
                     signatures.push((peer.signer.address(), signature));
                     signed.add(peer.process.node.key);

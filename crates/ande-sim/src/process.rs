@@ -33,6 +33,13 @@ pub(crate) struct Crash {
     pub(crate) until: u64,
 }
 
+impl Crash {
+    /// A crash after which the node restarts at once.
+    pub(crate) const fn now() -> Self {
+        Self { moment: Moment::Now, is_power_loss: false, until: 0 }
+    }
+}
+
 pub(crate) struct Process {
     pub(crate) world: &'static World,
     pub(crate) node: &'static Node,

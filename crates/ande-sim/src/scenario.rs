@@ -19,6 +19,10 @@ const MAX_SIGNERS: usize = 5;
 /// The range of start times of faults, in milliseconds.
 const STARTS: Range<u64> = 500..11_000;
 const DURATIONS: Range<u64> = 200..7_000;
+/// The share of the scenarios without twins in which a validator is restored from a backup.
+const RESTORE_PERCENT: u64 = 15;
+/// The length of the partition that forks the chain, in milliseconds.
+const FORK_MS: u64 = 60_000;
 
 /// Everything that distinguishes one run from another.
 #[derive(Clone, Debug)]
@@ -70,6 +74,11 @@ impl Scenario {
             latency: random.pick(&[5, 40, 150]),
             relays: random.percent(50),
         };
+        if twin.is_none() && random.percent(RESTORE_PERCENT) {
+            scenario.stakes.fill(1);
+            let faults = scenario.draw_restore(random);
+            return scenario.with(faults);
+        }
         let count = random.within(2..11);
         let mut faults = Vec::from_iter((0..count).map(|_| scenario.draw_fault(random)));
         if random.percent(40) {
@@ -83,9 +92,36 @@ impl Scenario {
             let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::Silence);
             faults.push(Fault { id: 0, at: random.within(STARTS), duration: 0, nodes, kind });
         }
+        scenario.with(faults)
+    }
+
+    /// A scenario beyond the fault tolerance, which must violate
+    /// [`Agreement`](crate::Invariant::Agreement): twins have three sevenths of the stake, and each
+    /// completes a quorum on its side of a partition.
+    pub fn fork(seed: u64) -> Self {
+        let (nodes, kind) = (Group::from_iter([3, 4]), Kind::Partition { is_silent: false });
+        let scenario = Self {
+            stakes: vec![3, 1, 1, 2],
+            keys: vec![0, 1, 2, 3, 0],
+            twin: Some(0),
+            remote: Group::default(),
+            quorum: QuorumFraction::TWO_THIRDS,
+            ..Self::of(seed)
+        };
+        scenario.with(vec![Fault { id: 0, at: 0, duration: FORK_MS, nodes, kind }])
+    }
+
+    fn with(self, mut faults: Vec<Fault>) -> Self {
         faults.sort_by_key(|fault| fault.at);
-        scenario.faults = (0..).zip(faults).map(|(id, fault)| Fault { id, ..fault }).collect();
-        scenario
+        Self {
+            faults: (0..).zip(faults).map(|(id, fault)| Fault { id, ..fault }).collect(),
+            ..self
+        }
+    }
+
+    /// Whether the schedule has a fault of some kinds for a node.
+    pub(crate) fn affects(&self, node: usize, matches: impl Fn(&Kind) -> bool) -> bool {
+        self.faults.iter().any(|fault| fault.nodes.has(node) && matches(&fault.kind))
     }
 
     /// Keeps only the faults with these ids.
@@ -127,6 +163,27 @@ impl Scenario {
         kinds.into_iter().map(fault).collect()
     }
 
+    /// Draws the restore of one validator. The other faults keep a height open across the restore,
+    /// and lose no vote: one other validator keeps running, and so knows every vote of the key.
+    fn draw_restore(&self, random: &mut Random) -> Vec<Fault> {
+        let size = self.stakes.len();
+        let key = random.index(size);
+        let witness = (key + 1 + random.index(size - 1)) % size;
+        let (at, duration) = (random.within(STARTS), random.within(DURATIONS));
+        let nodes = self.nodes_of(key).collect();
+        let mut faults = vec![Fault { id: 0, at, duration, nodes, kind: Kind::Restore }];
+        let others = (0..size).filter(|other| ![key, witness].contains(other));
+        let absent = others.filter(|_| random.percent(60)).flat_map(|key| self.nodes_of(key));
+        let (absent, all) = (absent.collect(), Group::from_iter(0..self.keys.len()));
+        for (nodes, kind) in [(absent, Kind::Restart), (all, Kind::BlockLoss)] {
+            if random.percent(60) {
+                let (at, duration) = (at + random.within(0..duration), random.within(DURATIONS));
+                faults.push(Fault { id: 0, at, duration, nodes, kind });
+            }
+        }
+        faults
+    }
+
     fn draw_fault(&self, random: &mut Random) -> Fault {
         let count = self.keys.len();
         let all = Group::from_iter(0..count);
@@ -136,7 +193,7 @@ impl Scenario {
         let users = Vec::from_iter((0..count).filter(|node| self.remote.has(self.keys[*node])));
         // A node of a remote signer, or else any node.
         let holder = if users.is_empty() { one } else { Group::of(random.pick(&users)) };
-        let (nodes, kind) = match random.within(0..27) {
+        let (nodes, kind) = match random.within(0..28) {
             0..2 => (any, Kind::Delay(random.within(200..3_000))),
             2..6 => (any, Kind::Reorder(random.within(200..3_000))),
             6..9 => (any, Kind::Loss(random.within(10..70))),
@@ -161,6 +218,7 @@ impl Scenario {
                 let stakes = draw_stakes(random, self.stakes.len(), self.twin);
                 (Group::default(), Kind::SetChange(stakes))
             }
+            25 if !users.is_empty() => (holder, Kind::SignerRestart),
             _ => (Group::default(), Kind::NewEra),
         };
         Fault { id: 0, at: random.within(STARTS), duration: random.within(DURATIONS), nodes, kind }

@@ -1,4 +1,4 @@
-//! The product's slashing protection on a disk in memory, in a node or in a remote signer.
+//! A process's access to the product's slashing protection, on its node's disk or in a remote signer.
 
 use std::{
     io,
@@ -10,24 +10,19 @@ use std::{
 };
 
 use alloy_primitives::Address;
-use ande_consensus_api::{ConsensusSigner, SignError};
-use ande_primitives::{Checkpoint, Domain, Signature, Vote, VoteKind};
+use ande_consensus_api::{ConsensusSigner, SignError, SlashingProtection, VoteHistory};
+use ande_primitives::{Checkpoint, Domain, Era, Height, Signature, Vote, VoteKind};
 use ande_signing::{CLAIM_INTERVAL, Claim, LEASE_TIMEOUT, Position};
 use ande_slashing_protection::{GuardedSigner, RecordStorage, StoredRecord};
 use async_trait::async_trait;
-use parking_lot::Mutex;
 
 use crate::{
-    Invariant,
-    fault::Kind,
-    key::Key,
-    lease::{Lease, Verdict},
-    process::Process,
+    Invariant, fault::Kind, lease::Verdict, process::Process, remote_signer::RemoteSigner,
     world::sleep,
 };
 
 /// Appends between two compactions. A real file holds 4,095, which no run would reach.
-const CAPACITY: usize = 12;
+pub(crate) const CAPACITY: usize = 12;
 /// Pause before a call to the remote signer is repeated, in milliseconds.
 const RETRY_MS: u64 = 20;
 
@@ -71,87 +66,67 @@ impl RecordStorage for NodeStorage {
     }
 }
 
-/// The remote signer never restarts, so nothing reads its records again.
-#[derive(Debug)]
-struct UnreadStorage;
-
-impl RecordStorage for UnreadStorage {
-    fn is_blocking(&self) -> bool {
-        false
-    }
-
-    fn needs_rewrite(&self) -> bool {
-        false
-    }
-
-    fn append(&mut self, _: StoredRecord) -> io::Result<()> {
-        Ok(())
-    }
-
-    fn rewrite(&mut self, _: Vec<StoredRecord>) -> io::Result<()> {
-        Ok(())
-    }
-}
-
-/// The signer that a validator's node and its standby share.
-pub(crate) struct RemoteSigner {
-    guard: Arc<GuardedSigner>,
-    lease: Mutex<Lease>,
-    last_holder: Mutex<Option<usize>>,
-}
-
-impl RemoteSigner {
-    pub(crate) fn new(key: &Key, domain: &Domain) -> Self {
-        let guard = GuardedSigner::with_storage(key.clone(), domain.clone(), UnreadStorage, []);
-        let guard = Arc::new(guard.recording_whole_votes());
-        Self { guard, lease: Mutex::default(), last_holder: Mutex::default() }
-    }
-
-    pub(crate) fn on_closed(&self, process: u64) {
-        self.lease.lock().on_closed(process);
-    }
-}
-
 /// The signer of one process. It reports each released signature to the invariants.
 pub(crate) struct Signer {
     process: Arc<Process>,
-    pub(crate) guard: Arc<GuardedSigner>,
-    remote: Option<&'static RemoteSigner>,
+    place: Place,
     is_active: AtomicBool,
+}
+
+enum Place {
+    Local(Arc<GuardedSigner>),
+    Remote(&'static RemoteSigner),
 }
 
 impl Signer {
     pub(crate) fn open(process: &Arc<Process>) -> Arc<Self> {
         let (world, node) = (process.world, process.node);
-        let remote = world.signers.get(&node.key);
-        let guard = remote.map(|remote| remote.guard.clone()).unwrap_or_else(|| {
+        let place = world.signers.get(&node.key).map(Place::Remote).unwrap_or_else(|| {
             let (key, domain) = (world.keys[node.key].clone(), world.domain.clone());
             let storage = NodeStorage { process: process.clone(), free: CAPACITY };
-            Arc::new(GuardedSigner::with_storage(key, domain, storage, node.records.lock().clone()))
+            let records = node.records.lock().clone();
+            Place::Local(Arc::new(GuardedSigner::with_storage(key, domain, storage, records)))
         });
-        let is_active = AtomicBool::new(remote.is_none());
-        Arc::new(Self { process: process.clone(), guard, remote, is_active })
+        let is_active = AtomicBool::new(matches!(place, Place::Local(_)));
+        Arc::new(Self { process: process.clone(), place, is_active })
+    }
+
+    const fn remote(&self) -> Option<&'static RemoteSigner> {
+        match self.place {
+            Place::Local(_) => None,
+            Place::Remote(remote) => Some(remote),
+        }
     }
 
     pub(crate) const fn is_remote(&self) -> bool {
-        self.remote.is_some()
+        self.remote().is_some()
+    }
+
+    fn guard(&self) -> Arc<GuardedSigner> {
+        match &self.place {
+            Place::Local(guard) => guard.clone(),
+            Place::Remote(remote) => remote.guard(),
+        }
     }
 
     fn is_cut_off(&self) -> bool {
+        let (world, node) = (self.process.world, self.process.node);
+        let mut of_key = world.scenario.nodes_of(node.key).flat_map(|node| world.faults_of(node));
         self.process.has_fault(|kind| matches!(kind, Kind::SignerOutage))
+            || of_key.any(|kind| matches!(kind, Kind::SignerRestart))
     }
 
     /// Claims or renews the lease. Returns `None` if there is no remote signer within reach.
     pub(crate) fn claim(&self, position: Position) -> Option<bool> {
-        let remote = self.remote.filter(|_| !self.is_cut_off())?;
+        let remote = self.remote().filter(|_| !self.is_cut_off())?;
         let (process, mut lease) = (&self.process, remote.lease.lock());
         let claim = Claim { node: String::new(), is_renewal: self.is_active(), position };
         let verdict = lease.claim((process.id, process.id), &claim, Instant::now());
         if let Verdict::Free(reason) = verdict {
             lease.grant((process.id, process.id), claim, Instant::now());
             process.log(format_args!("gets the lease: {reason}"));
-            let previous = remote.last_holder.lock().replace(process.node.index);
-            if previous.is_some_and(|node| node != process.node.index) {
+            let previous = remote.last_holder.lock().replace((process.node.index, process.id));
+            if previous.is_some_and(|(node, _)| node != process.node.index) {
                 process.world.count("signer failover");
             }
         }
@@ -176,7 +151,7 @@ impl Signer {
     /// Waits until a request may reach the key.
     async fn connect(&self) -> Result<(), SignError> {
         while self.is_active() && !self.process.has_ended() {
-            let Some(remote) = self.remote else { return Ok(()) };
+            let Some(remote) = self.remote() else { return Ok(()) };
             if !self.is_cut_off() && remote.lease.lock().is_held_by(self.process.id) {
                 return Ok(());
             }
@@ -189,11 +164,11 @@ impl Signer {
 #[async_trait]
 impl ConsensusSigner for Signer {
     fn address(&self) -> Address {
-        self.guard.address()
+        self.process.world.keys[self.process.node.key].address
     }
 
     fn domain(&self) -> &Domain {
-        self.guard.domain()
+        &self.process.world.domain
     }
 
     fn is_active(&self) -> bool {
@@ -201,7 +176,7 @@ impl ConsensusSigner for Signer {
     }
 
     async fn earlier_votes(&self) -> Result<Vec<Vote>, SignError> {
-        let votes = self.guard.earlier_votes().await?;
+        let votes = self.guard().earlier_votes().await?;
         if votes.last().is_some_and(|vote| vote.height == self.process.node.store.lock().next()) {
             self.process.world.count("signer lease taken in the middle of a height");
         }
@@ -211,7 +186,7 @@ impl ConsensusSigner for Signer {
     async fn sign_vote(&self, vote: &Vote) -> Result<Signature, SignError> {
         self.process.sync_delay().await;
         self.connect().await?;
-        let (process, signed) = (&self.process, self.guard.sign_vote(vote).await);
+        let (process, signed) = (&self.process, self.guard().sign_vote(vote).await);
         let Vote { era, height, round, kind, block_hash, .. } = *vote;
         let verb = if signed.is_ok() { "signs" } else { "does not sign" };
         process.log(format_args!("{verb} {kind:?} {era}/{height}/{round} {block_hash:#}"));
@@ -237,13 +212,31 @@ impl ConsensusSigner for Signer {
 
     async fn sign_checkpoint(&self, checkpoint: &Checkpoint) -> Result<Signature, SignError> {
         self.connect().await?;
-        let signature = self.guard.sign_checkpoint(checkpoint).await?;
+        let signature = self.guard().sign_checkpoint(checkpoint).await?;
         self.process.world.on_checkpoint(self.process.node.key, checkpoint);
         Ok(signature)
     }
 
     async fn sign_engine(&self, tag: &str, message: &[u8]) -> Result<Signature, SignError> {
         self.connect().await?;
-        self.guard.sign_engine(tag, message).await
+        self.guard().sign_engine(tag, message).await
+    }
+}
+
+#[async_trait]
+impl SlashingProtection for Signer {
+    async fn history(&self) -> Result<VoteHistory, SignError> {
+        let (process, history) = (&self.process, self.guard().history().await?);
+        if let Some(vote) = process.node.highest_vote().filter(|it| Some(*it) > history.high_water)
+        {
+            let detail = format!("the slashing protection of {process:?} has forgotten its {vote}");
+            process.world.fail(Invariant::Durability, detail);
+        }
+        Ok(history)
+    }
+
+    async fn close_votes(&self, era: Era, height: Height) -> Result<(), SignError> {
+        self.connect().await?;
+        self.guard().close_votes(era, height).await
     }
 }

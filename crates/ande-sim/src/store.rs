@@ -7,13 +7,13 @@ use std::{
 
 use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::{Candidate, Parent};
-use ande_primitives::{Block, Commit, Era, Height, Round};
+use ande_primitives::{Block, Commit, EpochSet, Era, Height, Round};
 
 use crate::{l1::Contract, world::now};
 
 pub(crate) const GENESIS: B256 = B256::repeat_byte(0x11);
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Store {
     pub(crate) commits: Vec<Commit>,
     /// The blocks for the next height that the node has validated or built.
@@ -48,6 +48,10 @@ impl Store {
 
     pub(crate) fn era_of(&self, height: Height) -> Era {
         self.l1.as_ref().map_or(Era(0), |l1| l1.era_of(height))
+    }
+
+    pub(crate) fn set_at(&self, height: Height) -> Option<Arc<EpochSet>> {
+        self.l1.as_ref()?.set_at(height)
     }
 
     pub(crate) fn drop_candidates(&mut self) {

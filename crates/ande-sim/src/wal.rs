@@ -16,7 +16,7 @@ use ractor::{Actor, ActorProcessingErr};
 use crate::{process::Process, world::World};
 
 /// The contents of a file, in the page cache and on disk.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct File {
     pub(crate) cached: Vec<u8>,
     synced: Vec<u8>,

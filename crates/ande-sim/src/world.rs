@@ -19,7 +19,7 @@ use crate::{
     l1::L1,
     network::Network,
     node::Node,
-    signer::RemoteSigner,
+    remote_signer::RemoteSigner,
 };
 
 pub(crate) const CHAIN_ID: u64 = 6174;

@@ -12,7 +12,7 @@ use serde_json::Value;
 
 /// Faults and branches that the fixed seeds must reach. Without this list, a change could make the
 /// runs harmless and leave them passing.
-const REACHED: [&str; 40] = [
+const REACHED: [&str; 45] = [
     "fault: L1 outage",
     "fault: L1 reorg",
     "fault: clock skew",
@@ -27,7 +27,9 @@ const REACHED: [&str; 40] = [
     "fault: power loss",
     "fault: reordering",
     "fault: restart",
+    "fault: restored backup",
     "fault: signer outage",
+    "fault: signer restart",
     "fault: slow disk",
     "fault: validator set change",
     "L1 rejects a repeated or outdated batch",
@@ -47,10 +49,13 @@ const REACHED: [&str; 40] = [
     "lock carried into a later round",
     "new era",
     "peer banned",
+    "remote signer restored",
     "round change",
     "signer failover",
     "signer lease taken in the middle of a height",
     "standby needs the previous node",
+    "start-up finds the records behind",
+    "start-up waits for a quorum",
     "torn WAL repaired",
     "twins equivocate",
 ];
@@ -90,6 +95,15 @@ fn the_seeds_of_fixed_bugs_pass() {
     ] {
         let report = passing(&format!("--seed {seed}"));
         assert!(report["counters"][branch].is_object(), "find a new seed with run.sh {patch}");
+    }
+}
+
+#[test]
+fn twins_with_more_than_a_third_of_the_stake_fork_the_chain() {
+    for seed in 0..3 {
+        let output = simulator(&format!("--seed {seed} --fork"));
+        let said = String::from_utf8(output.stderr).unwrap();
+        assert!(!output.status.success() && said.contains("Agreement is violated"), "{said}");
     }
 }
 

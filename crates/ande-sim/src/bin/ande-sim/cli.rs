@@ -41,6 +41,9 @@ struct Options {
     /// Inject only the faults with these numbers, and do not shorten the schedule further.
     #[arg(long, requires = "seed", value_delimiter = ',', num_args = 0..=1, value_name = "N,N")]
     only: Option<Vec<usize>>,
+    /// Give twins more than a third of the stake. The run must fail, which shows that forks are noticed.
+    #[arg(long, requires = "seed", conflicts_with = "only")]
+    fork: bool,
     /// Print the trace: every message, signature, commit and fault.
     #[arg(long, requires = "seed", conflicts_with_all = ["json", "twice"])]
     trace: bool,
@@ -79,6 +82,7 @@ fn campaign(options: &Options) -> io::Result<Report> {
     let mut waiting = (first..=first.saturating_add(count - 1)).flat_map(|seed| {
         let scenario = match &options.only {
             Some(ids) => Scenario::of(seed).only(ids),
+            None if options.fork => Scenario::fork(seed),
             None => Scenario::of(seed),
         };
         iter::repeat_n(scenario, 1 + usize::from(options.twice))
