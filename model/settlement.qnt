@@ -29,6 +29,7 @@ module settlement_machine {
     state: L1,
     escapableAt: int,
     catchUpEnd: int,
+    recoveryEnd: int,
   }
 
   /// A batch that is valid, except perhaps for its forced transactions.
@@ -45,6 +46,7 @@ module settlement_machine {
     state: s,
     escapableAt: s.queue.nextEscape(s.lastBatchAt).at,
     catchUpEnd: s.queue.catchUpEnd(s.lastBatchAt, s.now),
+    recoveryEnd: s.queue.recoveryEnd(s.now),
   }
 
   action init = all {
@@ -83,7 +85,7 @@ module settlement_machine {
     val deadlines = Set(
       l1.now + HOUR / 2 + 1, l1.haltDue(), l1.haltedAt + RETURN_TIME, l1.rollCallAt + RETURN_TIME,
       l1.queue.nextEscape(l1.lastBatchAt).at, l1.queue.catchUpUntil,
-      oldest, oldest + DAY
+      oldest, oldest + DAY, l1.queue.recoveryStart + RECOVERY
     ).union(ALL.filter(id => l1.status.get(id) == Exiting).map(id => l1.seenAt.get(id) + MAX_DUTY))
     nondet deadline = deadlines.filter(time => time > l1.now).oneOf()
     nondet early = Set(0, 1).oneOf()
@@ -159,22 +161,30 @@ module settlement_machine {
   /// R47. A new era starts after `postedHeight`, so it cannot replace a finalized block.
   invariant postedBlocksAreFinal = l1.postedHeight >= before.postedHeight and l1.closed >= before.closed
 
-  /// Nobody can reorg a chain that posts batches, unless its validators left long ago. The rest of
-  /// an escape may follow a batch that was accepted in the second of that escape.
+  /// Nobody can reorg a chain that posts batches, unless its validators left long ago or a
+  /// recovery has lasted a day. The rest of an escape may follow a batch that was accepted in the
+  /// second of that escape.
   invariant noNewEraWhilePosting = l1.era > before.era implies or {
     l1.now >= l1.lastBatchAt + DAY + HOUR,
     escaped and l1.lastBatchAt == l1.queue.lastEscapeAt,
+    escaped and before.queue.isRecovering() and l1.now >= l1.queue.recoveryStart + DAY + HOUR,
     before.isDeserted(),
   }
 
-  /// R96.
-  invariant noCensorshipBeyondADay =
-    (postedBatch and l1.queue.waiting() > 0) implies l1.now < l1.queue.deadlines[0] + DAY
+  /// R96, R195.
+  invariant noCensorshipBeyondOneRecovery = (postedBatch and l1.queue.isADayOverdue(l1.now)) implies and {
+    l1.queue.isRecovering(),
+    l1.now < l1.queue.recoveryStart + RECOVERY,
+    l1.queue.deadlines[0] <= before.queue.recoveryStart implies l1.queue.recoveryStart == before.queue.recoveryStart,
+  }
 
   observation setChanged = postedBatch and l1.sets[epochOf(l1.postedHeight)] != FOUNDERS
   observation batchAfterRelaunch = postedBatch and l1.haltedAt > 0
   observation batchOfOldEraRejected = replay.error == "WrongEra"
-  observation overdueBatchRejected = replay.error == "ForcedOverdue"
+  // The replay probes each state with a batch that consumes nothing.
+  observation overdueBatchRejected = l1.errorOf(SubmitBatch(l1.nextBatch(0))) == "ForcedOverdue"
+  observation recoveryEnded = l1.queue.isRecovering() and l1.queue.recoveryEnd(l1.now) <= l1.now
+  observation recoveryStarted = l1.queue.recoveryStart != before.queue.recoveryStart
   observation haltOfDesertedSet = l1.launched and l1.now < l1.haltDue() and l1.isDeserted()
   observation quickRelaunch = accepted(Relaunch) and l1.now < l1.haltedAt + RETURN_TIME
   observation absentUnseated = accepted(Relaunch) and l1.candidates() != before.candidates()

@@ -229,7 +229,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _checkKind(pointer, pointer.kind);
         (uint8 mask, uint64 until) = CONSENSUS.paused();
         require(mask & PAUSE_SUBMIT == 0, PausedFor(PAUSE_SUBMIT, until));
-        _checkContent(_loadTip(), h, skips);
+        _checkContent(_loadTip(), _loadQueue(), h, skips);
         _checkCertificate(CONSENSUS.quorumContext(h.epoch), h, BatchLib.contentHash(h), pointer, qc);
     }
 
@@ -304,7 +304,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
 
     /// @inheritdoc IAndeSequencerCoordinator
     function version() external pure returns (string memory) {
-        return "0.4.0";
+        return "0.4.1";
     }
 
     function _successor() internal view override returns (address) {
@@ -337,7 +337,11 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         private
     {
         BatchTip memory last = _loadTip();
-        _take(last, _checkContent(last, header, skips), header);
+        {
+            QueueState memory queue = _loadQueue();
+            if (_checkContent(last, queue, header, skips)) _startRecovery();
+            _take(last, queue, header);
+        }
         bytes32 hash = BatchLib.contentHash(header);
         _batchHashes[header.batchIndex] = hash;
         _storeTip(header, uint64(block.timestamp));
@@ -376,15 +380,15 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
     }
 
     /// @dev All rules that need neither the certificate nor the data.
-    function _checkContent(BatchTip memory last, BatchHeader memory header, bytes calldata skips)
-        private
-        view
-        returns (QueueState memory queue)
-    {
+    function _checkContent(
+        BatchTip memory last,
+        QueueState memory queue,
+        BatchHeader memory header,
+        bytes calldata skips
+    ) private view returns (bool startsRecovery) {
         require(header.version == BatchLib.HEADER_VERSION, BadVersion(header.version));
-        queue = _loadQueue();
         _checkPosition(last, queue, header);
-        _checkForced(last, queue, header);
+        startsRecovery = _checkForced(last, queue, header);
         unchecked {
             // A division cannot overflow, and is cheaper here.
             uint64 firstWindow = header.startHeight / ROTATION_INTERVAL;

@@ -32,6 +32,9 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     /// @dev Time to catch up, in times of the standstill. The queue cannot know what was made when, so this holds for
     ///      whoever pauses on purpose as well: what ends it for each entry is the escape delay.
     uint256 internal constant CATCH_UP_FACTOR = 2;
+    /// @dev How long batches may omit entries that are overdue by the escape delay. Validators cannot rebuild certified
+    ///      blocks, so this is their only way to post again after a long outage. It leaves time for a second outage.
+    uint64 internal constant RECOVERY = 7 days;
     /// @dev Most seconds between the deadlines of entries that came together: however many somebody queues before others, those
     ///      wait only as long as it takes to get all of them in.
     uint64 internal constant ENTRY_PACE = 5;
@@ -58,6 +61,8 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     uint32 internal _openedEra;
     /// @dev True once a successor took over.
     bool internal _replaced;
+    /// @dev Start of the last recovery. It covers the entries that were overdue at that time.
+    uint64 private _recoveryStart;
 
     /// @dev What the coordinator before this one left waiting: the entries below `upTo`.
     struct Inheritance {
@@ -146,6 +151,12 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     }
 
     /// @inheritdoc IAndeForcedInclusion
+    function recoveryEnd() external view returns (uint64) {
+        uint64 head = _queue.forcedHead;
+        return head == _queue.forcedTail ? 0 : _recoveryEnd(_deadline(head, _pauseEnd()));
+    }
+
+    /// @inheritdoc IAndeForcedInclusion
     function standstill() external pure returns (uint64) {
         return STANDSTILL;
     }
@@ -205,8 +216,12 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     function _pauseEnd() internal view virtual returns (uint64);
 
     /// @dev The batch consumes a prefix of the queue, proves which by the accumulator, and leaves no overdue entry
-    ///      unless it consumes as many as a batch can, or posting catches up after a standstill.
-    function _checkForced(BatchTip memory last, QueueState memory queue, BatchHeader memory header) internal view {
+    ///      unless it consumes as many as a batch can, posting catches up after a standstill, or the chain recovers.
+    function _checkForced(BatchTip memory last, QueueState memory queue, BatchHeader memory header)
+        internal
+        view
+        returns (bool startsRecovery)
+    {
         uint64 upTo = header.forcedUpTo;
         uint256 taken;
         uint256 waiting;
@@ -221,11 +236,26 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         if (taken != waiting && _queued[upTo].dueAt <= block.timestamp) {
             // Only who is late asks for a pause.
             uint64 deadline = _deadline(upTo, _pauseEnd());
-            uint64 grace = taken == MAX_FORCED_PER_BATCH ? FULL_BATCH_GRACE : 0;
-            // After a standstill batches may be late for a while, and each entry at most until it could be escaped.
-            if (_catchUpEnd(last, queue) > block.timestamp) grace = ESCAPE_DELAY;
-            require(deadline + grace > block.timestamp, ForcedOverdue(upTo, deadline));
+            uint64 limit;
+            if (deadline + ESCAPE_DELAY <= block.timestamp) {
+                startsRecovery = deadline > _recoveryStart;
+                limit = _recoveryEnd(deadline);
+            } else {
+                limit = deadline + (taken == MAX_FORCED_PER_BATCH ? FULL_BATCH_GRACE : 0);
+                if (limit <= block.timestamp) limit = _catchUpEnd(last, queue);
+            }
+            require(limit > block.timestamp, ForcedOverdue(upTo, deadline));
         }
+    }
+
+    /// @dev End of the only recovery of an entry with this deadline. If the entry has had none, it would start now.
+    function _recoveryEnd(uint64 deadline) private view returns (uint64) {
+        return (deadline > _recoveryStart ? uint64(block.timestamp) : _recoveryStart) + RECOVERY;
+    }
+
+    function _startRecovery() internal {
+        _recoveryStart = uint64(block.timestamp);
+        emit RecoveryStarted();
     }
 
     /// @dev If a batch was accepted now.
@@ -306,10 +336,11 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         // What the last escape left for lack of room goes on at once. Otherwise deadline or batch are later than it.
         bool goesOn = deadline <= queue.lastEscapeAt && last.acceptedAt <= queue.lastEscapeAt;
         if (goesOn) return (queue.lastEscapeAt, queue.lastEscapeAt);
-        earliest = deadline;
-        if (last.acceptedAt > earliest) earliest = last.acceptedAt;
+        // Only the first batch of a recovery delays the escape. Otherwise a quorum could censor for its whole length.
+        earliest = deadline > _recoveryStart ? last.acceptedAt : _recoveryStart;
+        if (deadline > earliest) earliest = deadline;
         earliest += ESCAPE_DELAY;
-        // A batch or an escape since makes an announcement void.
+        // Whatever delays the escape also cancels its announcement.
         if (_escapeAnnouncedAt >= earliest) noticedAt = _escapeAnnouncedAt + ESCAPE_NOTICE;
     }
 

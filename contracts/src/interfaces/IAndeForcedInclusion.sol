@@ -23,6 +23,9 @@ interface IAndeForcedInclusion {
     /// @notice Batches may leave out overdue entries until `end`: they catch up after a standstill.
     event CatchUpOpened(uint64 end);
 
+    /// @notice A batch has omitted an entry that is overdue by `escapeDelay`. See `recoveryEnd`.
+    event RecoveryStarted();
+
     /// @notice Queues a raw L2 transaction. The bytes are in the log, so they are there as long as the settlement chain.
     /// @dev The transaction is not looked into: what is invalid on the L2 is skipped there. Half of what is paid goes to the
     ///      sequencers, the other half to nobody. `acc` of entry i is keccak256(abi.encode(acc of entry i - 1 or zero, sender,
@@ -36,7 +39,7 @@ interface IAndeForcedInclusion {
     ///         Possible when the oldest entry is overdue and there was no certified batch, both for
     ///         `escapeDelay`. The first call announces it, and a second one an hour later does it, unless a batch came in
     ///         between. Half of the fees of the entries goes to the caller. When more entries were overdue, further calls
-    ///         take them in at once.
+    ///         take them in at once. Of the batches of a recovery, only the first one counts as such a batch.
     /// @dev The batch covers no heights: its startHeight is endHeight + 1. It starts a new era, so L2 blocks after the
     ///      last certified batch are void, and so is an opened term; the first block of the new era must begin with the
     ///      entries. Its state root is zero: the next certified batch has it. `tip().acceptedAt` stays, it is the time of
@@ -66,17 +69,23 @@ interface IAndeForcedInclusion {
     /// @notice An entry, also after it was consumed; all zero when there is none.
     function forcedEntry(uint64 index) external view returns (ForcedEntry memory);
 
-    /// @notice Smallest `forcedUpTo` of a batch accepted at `timestamp`, unless posting catches up.
+    /// @notice Smallest `forcedUpTo` of a batch accepted at `timestamp`, unless posting catches up or recovers.
     function mustIncludeUpTo(uint256 timestamp) external view returns (uint64);
 
-    /// @notice True when an entry is overdue: every batch that leaves it out is refused, unless posting catches up.
+    /// @notice True when an entry is overdue: every batch that leaves it out is refused, unless posting catches up or
+    ///         recovers.
     function isTimeoutReached() external view returns (bool);
 
     /// @notice Until when posting catches up if a batch is accepted now: batches may leave out entries that are overdue,
-    ///         though none by `escapeDelay`. In the past when no batch may.
+    ///         by less than `escapeDelay`. In the past when no batch may.
     /// @dev When batches pause for longer than `standstill`, those made meanwhile come late, and what is in them is certain
     ///      already. From the first one on there is twice the time of the pause, of which at most `escapeDelay` counts.
     function catchUpEnd() external view returns (uint64);
+
+    /// @notice Until when batches may omit the oldest entry once it is overdue by `escapeDelay`; 0 when nothing waits.
+    /// @dev The first batch that omits such an entry starts a recovery of seven days, which covers all entries that are
+    ///      overdue at that time. No entry gets a second one. Before that batch, the result counts from now.
+    function recoveryEnd() external view returns (uint64);
 
     /// @notice Longest pause between batches, in seconds, after which there is nothing to catch up.
     function standstill() external view returns (uint64);

@@ -43,7 +43,7 @@ contract QueueInvariants is TestBase {
         targets[0] = FuzzSelector(address(handler), selectors);
     }
 
-    /// R56, R57, R58, R96.
+    /// R56, R57, R58, R96, R195, R196.
     function invariant_F_I5_B() external view {
         assertEq(bytes(handler.broken()).length, 0, handler.broken());
         _F2_queue();
@@ -111,5 +111,23 @@ contract QueueHandlerTest is TestBase {
         assertGt(handler.late(), 1, "late batches");
         assertGt(handler.claimed(), 0, "claims");
         assertGt(handler.ghostHead(), 60, "consumed");
+    }
+
+    function test_queueHandler_reachesTheEndOfARecovery() external {
+        QueueHandler handler = new QueueHandler();
+        handler.act_enqueue(40, 0, 0, "");
+        for (uint256 day = 0; day < 9; ++day) {
+            handler.act_waitLong(30 hours);
+            handler.act_badBatch(0, day, false);
+            handler.act_batch(0, day, day);
+        }
+        handler.act_escape(0);
+        handler.act_wait(1 hours);
+        handler.act_escape(0);
+        assertEq(bytes(handler.broken()).length, 0, handler.broken());
+        assertEq(handler.recoveries(), 1, "recoveries");
+        assertEq(handler.certified(), 6, "batches");
+        assertEq(handler.refused(), 3, "refusals");
+        assertEq(handler.escapes(), 1, "escapes");
     }
 }

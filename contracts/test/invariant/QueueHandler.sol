@@ -13,6 +13,7 @@ contract QueueHandler is ConsensusFixture {
     uint64 internal constant DELAY = 1 hours;
     uint64 internal constant ESCAPE = 24 hours;
     uint64 internal constant STANDSTILL = 30 minutes;
+    uint64 internal constant RECOVERY = 7 days;
     uint256 internal constant USERS = 5;
 
     /// @notice What was queued, as the handler saw it.
@@ -22,6 +23,9 @@ contract QueueHandler is ConsensusFixture {
         uint64 dueAt;
         uint256 fee;
     }
+
+    /// @notice When the first batch omitted an entry that was a day overdue while this entry was overdue too.
+    mapping(uint64 index => uint64) public recoveredAt;
 
     Ghost[] public ghosts;
     uint64 public ghostHead;
@@ -34,6 +38,7 @@ contract QueueHandler is ConsensusFixture {
     uint256 public certified;
     uint256 public refused;
     uint256 public late;
+    uint256 public recoveries;
     uint256 public claimed;
     string public broken;
     mapping(uint64 batchIndex => bytes32) public acceptedHash;
@@ -82,7 +87,7 @@ contract QueueHandler is ConsensusFixture {
     function act_batch(uint256 more, uint256 kind, uint256 recipient) external step {
         uint64 least = ghostHead;
         while (!_isGood(least)) {
-            // The queue is too long overdue for any batch: posting has to stand still, or somebody escapes.
+            // No batch is acceptable now: posting has to stand still, or somebody escapes.
             if (least++ == _most()) return;
         }
         Submission memory s = _next(kind);
@@ -100,9 +105,20 @@ contract QueueHandler is ConsensusFixture {
         ++certified;
         acceptedHash[s.header.batchIndex] = keccak256(abi.encode(s.header));
         if (coordinator.isTimeoutReached()) ++late;
-        // F1
-        if (ghostHead < ghosts.length && ghosts[ghostHead].dueAt + ESCAPE <= clock) broken = "F1 by a day";
+        if (ghostHead < ghosts.length && ghosts[ghostHead].dueAt + ESCAPE <= clock) _recordRecovery();
         if (coordinator.catchUpEnd() != catchUpEnd) broken = "time to catch up";
+    }
+
+    /// @dev F1: a batch omits an entry that is a day overdue only within the entry's one recovery.
+    function _recordRecovery() private {
+        if (recoveredAt[ghostHead] == 0) {
+            ++recoveries;
+            for (uint64 i = ghostHead; i < ghosts.length && ghosts[i].dueAt <= clock; ++i) {
+                if (recoveredAt[i] != 0) broken = "F1 second recovery";
+                recoveredAt[i] = uint64(clock);
+            }
+        }
+        if (coordinator.recoveryEnd() != recoveredAt[ghostHead] + RECOVERY) broken = "F1 end of the recovery";
     }
 
     /// @dev With everybody's signatures: any other number of entries, or another accumulator.
@@ -158,6 +174,7 @@ contract QueueHandler is ConsensusFixture {
         if (_goesOn()) return (false, true);
         uint64 since = due > lastCertifiedAt ? due : lastCertifiedAt;
         if (lastEscapeAt > since) since = lastEscapeAt;
+        if (recoveredAt[ghostHead] != 0) since = recoveredAt[ghostHead];
         if (clock < since + ESCAPE) return (false, false);
         if (announcedAt < since + ESCAPE) return (true, false);
         return (false, clock >= announcedAt + 1 hours);
@@ -192,6 +209,7 @@ contract QueueHandler is ConsensusFixture {
     function _isGood(uint64 upTo) private view returns (bool) {
         if (upTo == ghosts.length) return true;
         uint256 latest = ghosts[upTo].dueAt;
+        if (latest + ESCAPE <= clock) return recoveredAt[upTo] == 0 || clock < recoveredAt[upTo] + RECOVERY;
         if (clock < _catchUpEnd()) latest += ESCAPE;
         else if (upTo == ghostHead + 32) latest += 1 hours;
         return latest > clock;

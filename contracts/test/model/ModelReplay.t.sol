@@ -186,6 +186,7 @@ contract ModelReplay is ConsensusFixture {
         _expect("first deadline", dueAt, deadlines.length == 0 ? 0 : deadlines[0]);
         _compare(step, ".escapableAt", coordinator.escapableAt());
         _compare(step, ".catchUpEnd", coordinator.catchUpEnd());
+        _compare(step, ".recoveryEnd", coordinator.recoveryEnd());
         _compareEpochs(step);
         for (uint32 id = 1; id <= stakes.length; ++id) {
             string memory status =

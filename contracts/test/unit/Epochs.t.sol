@@ -97,7 +97,7 @@ contract EpochsTest is ConsensusFixture {
         assertEq(consensus.totalVotingPower(), 4000, "of the set");
         assertEq(consensus.getActiveValidatorsCount(), 4, "in the set");
         assertEq(keccak256(bytes(consensus.version())), keccak256("0.4.0"), "version");
-        assertEq(keccak256(bytes(coordinator.version())), keccak256("0.4.0"), "version of the coordinator");
+        assertEq(keccak256(bytes(coordinator.version())), keccak256("0.4.1"), "version of the coordinator");
     }
 
     function test_reads_beforeLaunch() external {

@@ -192,15 +192,17 @@ contract RunningChainTest is RunningChainFixture {
 
     // Forced transactions -------------------------------------------------------------------------
 
-    /// R53, R57, R106.
+    /// R53, R106, R195.
     function test_forced_queuedBeforeTheLaunch() external {
         enqueueMany(2);
         _launch();
         pass(30 days);
-        Submission memory s = certifiedBatch(FIRST);
-        VM.expectRevert(); // overdue by more than a day
+        submitTo(FIRST);
+        pass(7 days);
+        Submission memory s = certifiedBatch(FIRST + 1);
+        VM.expectRevert(); // the recovery is over
         submit(s);
-        s = nextBatch(FIRST, "data");
+        s = nextBatch(FIRST + 1, "data");
         consume(s, 2);
         certify(s, quorum(EPOCH));
         submit(s);

@@ -11,6 +11,7 @@ abstract contract ForcedFixture is ConsensusFixture {
     uint64 internal constant START = 1_000_000;
     uint64 internal constant DELAY = 1 hours;
     uint64 internal constant ESCAPE = 24 hours;
+    uint64 internal constant RECOVERY = 7 days;
 
     function setUp() external {
         VM.warp(START);

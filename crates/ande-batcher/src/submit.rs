@@ -87,7 +87,7 @@ impl Submitter {
     /// error. A rejected certificate is collected again.
     async fn refused(&self, row: &BatchRow, reverted: &Reverted) -> Result<(), BatcherError> {
         let index = row.header.batch_index;
-        let reason = reverted.to_string();
+        let mut reason = reverted.to_string();
         match reverted.error.as_deref() {
             Some(ContractError::NotContiguous(next)) if next.expectedIndex > index => {
                 debug!(batch = index, "batch was posted by another validator");
@@ -100,8 +100,12 @@ impl Submitter {
             Some(ContractError::NotContiguous(_) | ContractError::WrongParent(_)) => {
                 return Err(BatcherError::Refused { index, reason });
             }
-            _ => self.metrics.settlement_failed.inc(),
+            Some(ContractError::ForcedOverdue(entry)) => {
+                reason = format!("{reason}. {}", self.overdue_remedy(entry.deadline).await?);
+            }
+            _ => {}
         }
+        self.metrics.settlement_failed.inc();
         let bad_certificate = matches!(
             reverted.error.as_deref(),
             Some(
@@ -125,6 +129,27 @@ impl Submitter {
             })
             .await?;
         Err(BatcherError::Refused { index, reason })
+    }
+
+    /// Explains what follows when the contract has rejected a batch for omitting a forced
+    /// transaction with this deadline. From the escape delay on, that rejection is permanent: the
+    /// transaction's recovery is over (rule R195), or the coordinator has no recoveries.
+    async fn overdue_remedy(&self, deadline: u64) -> Result<String, L1Error> {
+        let (client, coordinator) = (self.transactions.client(), self.coordinator());
+        let call = Coordinator::escapeDelayCall {};
+        let delay = client.call(coordinator, &call, BlockId::latest()).await?;
+        Ok(if self.view.borrow().latest_time < deadline.saturating_add(delay) {
+            "The contract accepts late batches after 30 minutes without a batch, and the node \
+             retries by itself"
+                .to_owned()
+        } else {
+            format!(
+                "The contract will never accept this batch, so only the escape hatch resumes \
+                 posting, and it reorgs out the unposted blocks. Call escapeBatch() on the \
+                 coordinator {coordinator} as described in \
+                 docs/chain-owners/halt-and-relaunch.md#use-the-escape-hatch"
+            )
+        })
     }
 
     async fn note_submitted(&self, row: &BatchRow) -> Result<(), BatcherError> {

@@ -65,16 +65,19 @@ impl Keeper {
         }
     }
 
-    /// Chooses the call that ends a stall. An escape comes first: the first batch after a relaunch
-    /// has one block, and is rejected permanently unless that block holds all forced transactions
-    /// that are a day overdue.
+    /// Chooses the call that ends a stall. An escape reorgs out blocks, so it is advised only if no
+    /// recovery (rule R195) lets the validators post the batches that omit a forced transaction
+    /// that is a day overdue. It then comes first, because a relaunch would not help.
     async fn way_out(&self, view: &L1View) -> Result<Advice, L1Error> {
         let (client, at) = (self.transactions.client(), BlockId::latest());
         let coordinator = view.coordinators.present();
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         let delay = client.call(coordinator, &Coordinator::escapeDelayCall {}, at).await?;
         let first_batch = view.latest_time.saturating_add(UNTIL_FIRST_BATCH);
-        if queue.head < queue.tail && queue.firstDueAt.saturating_add(delay) <= first_batch {
+        if queue.head < queue.tail
+            && queue.firstDueAt.saturating_add(delay) <= first_batch
+            && self.recovery_end(coordinator).await? <= first_batch
+        {
             let not_before =
                 Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
             return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });
@@ -84,6 +87,16 @@ impl Keeper {
         }
         client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
         Ok(Advice { contract: self.consensus, function: "relaunch()", not_before: None })
+    }
+
+    /// Returns the end of the oldest forced transaction's recovery, or 0 for a coordinator before
+    /// version 0.4.1, which lacks both the function and the rule.
+    async fn recovery_end(&self, coordinator: Address) -> Result<u64, L1Error> {
+        let call = Coordinator::recoveryEndCall {};
+        match self.transactions.client().call(coordinator, &call, BlockId::latest()).await {
+            Err(L1Error::Reverted(_)) => Ok(0),
+            end => end,
+        }
     }
 
     /// Returns the advice to halt, or an error if the contract would reject a halt.

@@ -386,23 +386,42 @@ async fn a_halt_is_advised_while_validators_that_exited_a_month_ago_still_certif
     .await;
 }
 
-#[tokio::test]
-async fn an_escape_is_advised_when_forced_transactions_are_a_day_overdue() {
-    let (said, _log) = log_to_file();
-    let mut cluster = Cluster::start(4, config()).await;
-    cluster.l1.force(&[1, 2, 3]).await;
+/// Halts the chain, and returns the advice that a node logs when it starts afterwards.
+async fn advice_after_a_halt(cluster: &mut Cluster, said: &NamedTempFile) -> String {
     cluster.halt().await;
     let consensus = AndeConsensus::new(cluster.l1.consensus, cluster.l1.bank());
     consensus.relaunch().call().await.expect("the contract would take a relaunch");
-    // A node that starts looks at once.
     cluster.nodes[0].crash().await;
-    let before = std::fs::read_to_string(&said).unwrap().len();
+    let before = std::fs::read_to_string(said).unwrap().len();
     cluster.restart(0).await;
-    let advice = eventually("there is advice", async || {
-        let said = std::fs::read_to_string(&said).unwrap();
+    eventually("there is advice", async || {
+        let said = std::fs::read_to_string(said).unwrap();
         said[before..].lines().find(|line| line.contains("cast send")).map(str::to_owned)
     })
-    .await;
+    .await
+}
+
+#[tokio::test]
+async fn no_escape_is_advised_while_the_validators_can_work_off_the_queue() {
+    let (said, _log) = log_to_file();
+    let mut cluster = Cluster::start(4, config()).await;
+    cluster.l1.force(&[1, 2, 3]).await;
+    let advice = advice_after_a_halt(&mut cluster, &said).await;
+    assert!(advice.contains("'relaunch()'"), "{advice}");
+}
+
+#[tokio::test]
+async fn an_escape_is_advised_when_the_recovery_of_a_forced_transaction_is_over() {
+    let (said, _log) = log_to_file();
+    let mut cluster = Cluster::start(4, config()).await;
+    cluster.l1.force(&[1, 2, 3]).await;
+    // The first batch omits the transaction, and so starts its recovery.
+    cluster.l1.rpc("evm_increaseTime", (26 * 3_600,)).await;
+    cluster.l1.mine(1).await;
+    cluster.blocks(4).await;
+    cluster.until(1, BatchState::Included).await;
+    cluster.l1.rpc("evm_increaseTime", (7 * 86_400,)).await;
+    let advice = advice_after_a_halt(&mut cluster, &said).await;
     assert!(advice.contains(&format!("{} 'escapeBatch()'", cluster.l1.coordinator)), "{advice}");
 
     // What an escape consumed is owed also after a later halt.
@@ -420,7 +439,7 @@ async fn an_escape_is_advised_when_forced_transactions_are_a_day_overdue() {
         (store.era() == Era(3)).then_some(())
     })
     .await;
-    assert_eq!(store.escaped_up_to(Height(1)), 1);
+    assert_eq!(store.escaped_up_to(Height(5)), 1);
 }
 
 /// The contract leaves freezing to its users from the 17th candidate on, while the running set

@@ -393,11 +393,10 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &["curl -s $OPS/status | jq .settlement", "grep 'posting failed' $LOG | tail -n 5"],
         act: &[
             "Read the contract's error in `last_error`.",
-            "`ForcedOverdue` means that a forced transaction waited too long behind unposted \
-             blocks. The contract accepts the batch 30 minutes after the last accepted batch, \
-             unless the transaction is a day overdue (see [Halt and \
-             relaunch](../chain-owners/halt-and-relaunch.md)). If the error repeats, lower \
-             `batcher.max_unposted_bytes`.",
+            "If a forced transaction `is left out`, it waited too long behind unposted blocks. \
+             The error says whether the contract will accept the batch later, or whether the chain \
+             needs the [escape hatch](../chain-owners/halt-and-relaunch.md#use-the-escape-hatch). \
+             If the error repeats, lower `batcher.max_unposted_bytes`.",
             "If any other error repeats, the node and the contract disagree. Keep the log and the \
              data directory for the bug report.",
         ],

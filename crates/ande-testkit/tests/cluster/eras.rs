@@ -67,9 +67,12 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
             force(cluster, &raw.raw).await?;
             let report = load.finish().await?;
 
-            // A day after its deadline no batch without it is accepted.
+            // A day after its deadline a batch starts its recovery. A week later no batch without
+            // it is accepted.
             let coordinator = cluster.coordinator()?;
             cluster.pass_on_l1(HOUR * 26).await?;
+            cluster.wait_batched(cluster.height().await + 1, LIMIT).await?;
+            cluster.pass_on_l1(HOUR * 24 * 7).await?;
             let tip = coordinator.tip().call().await?;
             ensure!(coordinator.isTimeoutReached().call().await?, "it is not overdue");
             cluster.wait_height(0, tip.endHeight + VOID, LIMIT).await?;
@@ -77,6 +80,13 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
             ensure!(still.batchIndex == tip.batchIndex, "batch {} passed", still.batchIndex);
 
             let address = cluster.cluster().contracts().coordinator.to_string();
+            let remedy = format!("Call escapeBatch() on the coordinator {address}");
+            wait_until("the status names the escape", LIMIT, async || {
+                let status = cluster.status(0).await?;
+                let error = status["settlement"]["last_error"].as_str();
+                Ok(error.is_some_and(|error| error.contains(&remedy)).then_some(()))
+            })
+            .await?;
             send(cluster, &address, &["escapeBatch()"]).await?;
             ensure!(coordinator.tip().call().await?.batchIndex == tip.batchIndex, "at once");
             cluster.pass_on_l1(HOUR).await?;
