@@ -65,8 +65,8 @@ pub use evidence::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 pub use height_rules::{BuiltIn, HeaderError, StartError};
 pub use leadership_transfer::{Successor, Transfer};
 pub use ports::{
-    BatchRoom, Heads, ListIngress, PeerAddress, PoolStatus, PooledEntry, SubmitError,
-    TransactionIngress,
+    BatchRoom, Heads, IngressClosed, ListIngress, PeerAddress, PoolStatus, PooledEntry,
+    SubmitError, TransactionIngress,
 };
 pub use seen_votes::SeenVotes;
 pub use signer::{ConsensusSigner, NoSigner, SignError};

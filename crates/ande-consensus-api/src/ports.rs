@@ -28,6 +28,28 @@ pub enum SubmitError {
     Unavailable(String),
 }
 
+/// Why a node rejects every transaction of its clients. The messages are public.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum IngressClosed {
+    /// Validators accept gossip only from each other.
+    #[error("this node belongs to no registered validator")]
+    Unregistered,
+    /// A new era could reorg out the blocks that are not posted.
+    #[error("as far as this node knows, L1 has accepted no batch for {minutes} minutes")]
+    PostingStalled {
+        /// Age of the last accepted batch.
+        minutes: u64,
+        /// Whether the node reads L1 now. Otherwise there may be a newer batch.
+        reads_l1: bool,
+    },
+    /// The node acknowledges a transaction only after it has written the transaction to disk.
+    #[error("the mempool journal cannot be written")]
+    JournalUnwritable,
+    /// The node relays transactions, and has nobody to relay them to.
+    #[error("no validator responds to relayed transactions")]
+    NoValidator,
+}
+
 /// Where the consensus engine of another node listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerAddress {
@@ -71,6 +93,11 @@ pub trait TransactionIngress: Send + Sync + 'static {
     /// Checks, journals and gossips a transaction of a client; returns its hash once it is durable
     /// here. A duplicate is success. What has begun goes on when the caller stops waiting.
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError>;
+
+    /// Returns why [`Self::submit`] rejects every transaction now, if it does.
+    fn closed(&self) -> Option<IngressClosed> {
+        None
+    }
 
     /// The way for many transactions of a client; none where they are passed on one by one.
     fn lists(&self) -> Option<&dyn ListIngress> {

@@ -53,6 +53,8 @@ pub struct View {
     pub refusals: u64,
     /// Why this validator signs no votes now, with the remedy. Only operators see this text.
     pub abstention: Option<String>,
+    /// Why slashing protection rejected this validator's last vote; none once it signs a vote.
+    pub rejected_vote: Option<String>,
     /// Whether another node has voted with this validator's key at that height, and this node cannot
     /// continue from those votes: it is in an earlier round, or their lock blocks its prevotes.
     pub needs_previous_node: bool,
@@ -68,6 +70,8 @@ pub struct View {
     pub is_validator: bool,
     /// Height that the node's source of blocks says to have; 0 where the engine asks none.
     pub heard: Height,
+    /// Whether a block source has confirmed the head of the chain since the process started.
+    pub source_confirmed_head: bool,
     /// Peers with an open consensus connection.
     pub peers: Vec<NodeId>,
     /// Rounds above 0 since the start of the process.

@@ -121,6 +121,7 @@ impl BftEngine {
         let earlier = self.signer.earlier_votes().await.map_err(|error| start(&error))?;
         let earlier = EarlierVotes::new(earlier);
         let signer = EngineSigner::new(self.signer.clone(), height_sets.clone(), faults)
+            .reporting(self.view.clone())
             .honouring(earlier.clone());
         let verifier = EngineVerifier::new(domain.clone(), height_sets.clone())
             .informing(earlier, self.seen.clone())

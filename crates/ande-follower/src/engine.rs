@@ -86,9 +86,11 @@ impl FollowEngine {
     fn show(&self, phase: EnginePhase) {
         let outage = self.sources.outage();
         let phase = if outage.is_some() { EnginePhase::CutOff } else { phase };
-        let heard = self.sources.heard();
+        let (heard, confirmed) = (self.sources.heard(), self.sources.has_confirmed_head());
         self.view.send_if_modified(|view| {
-            let differs = (&view.phase, view.heard) != (&phase, heard);
+            let differs = (&view.phase, view.heard) != (&phase, heard)
+                || (confirmed && !view.source_confirmed_head);
+            view.source_confirmed_head |= confirmed;
             if outage.is_some() || view.phase == EnginePhase::CutOff {
                 view.refusal = outage;
             }
@@ -196,7 +198,8 @@ impl FollowEngine {
     /// import blocks.
     async fn listen(&mut self, phase: EnginePhase) -> Infallible {
         loop {
-            self.sources.listen().await;
+            let next = self.view.borrow().height;
+            self.sources.listen(next).await;
             self.show(phase.clone());
             tokio::time::sleep(HEIGHT_POLL_INTERVAL).await;
         }

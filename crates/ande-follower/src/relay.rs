@@ -11,7 +11,9 @@ use std::{
 };
 
 use alloy_primitives::{Address, B256, keccak256};
-use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_consensus_api::{
+    IngressClosed, ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress,
+};
 use ande_peer::{EndpointPolicy, MemberWeights, PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
@@ -38,6 +40,9 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 const RESEND_INTERVAL: Duration = Duration::from_secs(10);
 /// Time for which a draining validator, which closes its clients' connections, is tried last.
 const DRAIN_BACKOFF: Duration = Duration::from_secs(60);
+/// Time for which the relay counts as closed after no validator has responded. Only a later
+/// transaction could show that the validators are back, and none may come.
+const SILENCE_MEMORY: Duration = Duration::from_secs(15);
 /// JSON-RPC error codes that reject a transaction permanently. After any other error, another
 /// validator may accept the transaction.
 const REJECTION_CODES: [i64; 2] = [-32_000, -32_602];
@@ -52,6 +57,8 @@ pub struct Relay {
     first: AtomicUsize,
     /// When each draining validator last sent `Connection: close`.
     draining: Mutex<HashMap<Url, Instant>>,
+    /// When a transaction last got no response from any validator, unless one has responded since.
+    unanswered: Mutex<Option<Instant>>,
     /// Hashes of the transactions that are being relayed.
     in_flight: watch::Sender<HashSet<B256>>,
     /// The local mempool, which keeps relayed transactions so that clients can query them here.
@@ -120,6 +127,7 @@ impl Relay {
             weights,
             first: AtomicUsize::new(0),
             draining: Mutex::default(),
+            unanswered: Mutex::default(),
             in_flight: watch::Sender::default(),
             pool,
             me,
@@ -226,7 +234,11 @@ impl Relay {
         let mut outcome = RelayFailure::NoResponse;
         for index in self.order(&validators, first) {
             let validator = &validators[index].url;
-            match self.ask(validator.clone(), &request).await {
+            let response = self.ask(validator.clone(), &request).await;
+            if response.is_ok() {
+                *self.unanswered.lock() = None;
+            }
+            match response {
                 Ok(RpcResponse { result: Some(taken), .. }) if taken == hash => {
                     self.first.store(index, Ordering::Relaxed);
                     return Ok(hash);
@@ -258,6 +270,9 @@ impl Relay {
                 }
             }
         }
+        if matches!(outcome, RelayFailure::NoResponse) && !validators.is_empty() {
+            *self.unanswered.lock() = Some(Instant::now());
+        }
         let heaviest = rejections.iter().min_by_key(|(weight, _)| Reverse(*weight));
         Err(match heaviest {
             Some((_, reason)) if is_rejected(&rejections) => RelayFailure::Rejected(reason.clone()),
@@ -282,6 +297,19 @@ impl TransactionIngress for Relay {
         // it.
         drop(self.pool.submit_from(self.me, vec![raw]).await);
         Ok(hash)
+    }
+
+    fn closed(&self) -> Option<IngressClosed> {
+        let own = self.pool.closed();
+        if !*self.is_needed.borrow() {
+            return own;
+        }
+        let is_silent = self.unanswered.lock().is_some_and(|at| at.elapsed() < SILENCE_MEMORY);
+        if is_silent || self.validators.borrow().is_empty() {
+            return Some(IngressClosed::NoValidator);
+        }
+        // The validators read the same L1, and apply the same rule.
+        own.filter(|own| matches!(own, IngressClosed::PostingStalled { reads_l1: true, .. }))
     }
 
     fn lists(&self) -> Option<&dyn ListIngress> {

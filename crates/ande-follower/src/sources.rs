@@ -61,6 +61,10 @@ pub struct Sources {
     latest: Height,
     /// The height claimed by the last source that sent a block or waited for one.
     heard: Height,
+    /// Whether any source has reported its height.
+    has_response: bool,
+    /// Whether a source has [confirmed the head](Self::has_confirmed_head).
+    has_confirmed_head: bool,
     /// The last source that sent a block, and when any source last sent a block or waited for one.
     followed: Option<Url>,
     answered: Instant,
@@ -102,6 +106,8 @@ impl Sources {
             place,
             latest: Height(0),
             heard: Height(0),
+            has_response: false,
+            has_confirmed_head: false,
             followed: None,
             answered: Instant::now(),
             resting: HashMap::new(),
@@ -134,6 +140,18 @@ impl Sources {
         if self.configured.is_empty() { self.blocked } else { self.heard.max(self.blocked) }
     }
 
+    /// Whether the node has learned the head of the chain since its start: a configured source has
+    /// reported its height, or the node has caught up with a validator.
+    pub(crate) const fn has_confirmed_head(&self) -> bool {
+        self.has_confirmed_head
+    }
+
+    /// Records the height that a source claims, while this node's next block is `next`.
+    fn note_response(&mut self, latest: Height, next: Height) {
+        (self.answered, self.heard, self.has_response) = (Instant::now(), latest, true);
+        self.has_confirmed_head |= !self.configured.is_empty() || latest <= next;
+    }
+
     /// Records the height of a certified block that the node cannot execute yet.
     pub(crate) const fn blocked_at(&mut self, height: Height) {
         self.blocked = height;
@@ -161,6 +179,11 @@ impl Sources {
     /// Returns the certified block of a height, if the next available source has it or gets it
     /// soon.
     pub(crate) async fn block(&mut self, start: &StartHeight) -> Option<Commit> {
+        // On an idle chain the first long poll would confirm the head only when it times out.
+        if !self.has_response {
+            self.listen(start.height).await;
+            return None;
+        }
         let source = self.source().await?;
         let commit = self.ask(&source, start, MAX_WAIT).await.ok()??;
         if !self.ahead.is_empty() || !self.proved.is_empty() {
@@ -193,11 +216,12 @@ impl Sources {
         if any_answers && !may_come { Newer::Nothing } else { Newer::Unknown }
     }
 
-    /// Requests the height of the next source, for use while no block can be imported.
-    pub(crate) async fn listen(&mut self) {
+    /// Requests the height of the next source, while this node's next block is `next`.
+    pub(crate) async fn listen(&mut self, next: Height) {
         let Some(source) = self.source().await else { return };
         match latest(&self.http, &source).await {
-            Ok(latest) => (self.answered, self.heard) = (Instant::now(), latest),
+            Ok(latest) if latest.next() < next => self.leave(&source, &SourceError::Behind(latest)),
+            Ok(latest) => self.note_response(latest, next),
             Err(error) => self.leave(&source, &error),
         }
     }
@@ -216,7 +240,7 @@ impl Sources {
             other => other,
         };
         let commit = commit.inspect_err(|error| self.leave(source, error))?;
-        (self.answered, self.heard) = (Instant::now(), self.latest);
+        self.note_response(self.latest, start.height);
         self.pruned.remove(source);
         self.failure = None;
         if commit.is_none() {

@@ -253,6 +253,19 @@ async fn the_height_that_one_validator_claims_is_not_believed() {
     tokio::spawn(Box::new(engine).run(copy.clone(), CancellationToken::new()));
     reached(&copy, 2).await;
     assert_eq!(view.borrow().heard, Height(0));
+    assert!(!view.borrow().source_confirmed_head, "the node has not caught up with it");
+}
+
+#[tokio::test]
+async fn the_head_of_an_idle_chain_is_confirmed_before_a_long_poll_ends() {
+    let chain = Arc::new(chain_of(1));
+    let idle = heads(&chain);
+    let engine = follower(vec![serve(router(chain, idle.subscribe(), None)).await]);
+    let mut view = engine.view();
+    assert!(!view.borrow().source_confirmed_head);
+    tokio::spawn(Box::new(engine).run(Arc::new(chain_of(1)), CancellationToken::new()));
+    let confirmed = view.wait_for(|view| view.source_confirmed_head);
+    tokio::time::timeout(Duration::from_secs(8), confirmed).await.unwrap().unwrap();
 }
 
 #[tokio::test]

@@ -150,6 +150,20 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn a_rejected_vote_is_published_until_a_vote_is_signed() {
+        let view = tokio::sync::watch::Sender::default();
+        let signer = signer(key(0)).0.reporting(view.clone());
+        for (kind, hash, is_rejected) in [
+            (VoteType::Prevote, 1, false),
+            (VoteType::Prevote, 2, true),
+            (VoteType::Precommit, 1, false),
+        ] {
+            signer.sign_vote(vote(kind, hash)).await.unwrap();
+            assert_eq!(view.borrow().rejected_vote.is_some(), is_rejected);
+        }
+    }
+
+    #[tokio::test]
     async fn nil_is_the_zero_hash() {
         let (signer, _reports) = signer(key(0));
         let nil = Vote { value: NilOrVal::Nil, ..vote(VoteType::Prevote, 1) };

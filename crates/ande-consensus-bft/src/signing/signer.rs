@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::B256;
-use ande_consensus_api::{ConsensusSigner, SignError};
+use ande_consensus_api::{ConsensusSigner, SignError, View};
 use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -11,7 +11,7 @@ use malachitebft_core_types::{
     NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
 };
 use malachitebft_signing::{Error, Signer};
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tracing::{error, warn};
 
 use super::{
@@ -35,6 +35,7 @@ pub(crate) struct EngineSigner {
     height_sets: HeightSets,
     earlier: EarlierVotes,
     faults: mpsc::UnboundedSender<String>,
+    view: watch::Sender<View>,
 }
 
 impl EngineSigner {
@@ -43,7 +44,13 @@ impl EngineSigner {
         height_sets: HeightSets,
         faults: mpsc::UnboundedSender<String>,
     ) -> Self {
-        Self { signer, height_sets, earlier: EarlierVotes::default(), faults }
+        let (earlier, view) = (EarlierVotes::default(), watch::Sender::default());
+        Self { signer, height_sets, earlier, faults, view }
+    }
+
+    /// Publishes on `view` whether slashing protection rejected the last vote.
+    pub(crate) fn reporting(self, view: watch::Sender<View>) -> Self {
+        Self { view, ..self }
     }
 
     /// Makes this signer's votes consistent with those that another node has cast.
@@ -80,7 +87,15 @@ impl EngineSigner {
 
     /// Signature over a vote or the EIP-712 part of a proposal, none when withheld.
     async fn sign_slot(&self, vote: &ChainVote) -> Option<Signature> {
-        self.signer.sign_vote(vote).await.inspect_err(|error| self.on_error(error)).ok()
+        let signed = self.signer.sign_vote(vote).await;
+        let rejection = match &signed {
+            Err(error @ SignError::Refused { .. }) => Some(error.to_string()),
+            _ => None,
+        };
+        self.view.send_if_modified(|view| {
+            std::mem::replace(&mut view.rejected_vote, rejection) != view.rejected_vote
+        });
+        signed.inspect_err(|error| self.on_error(error)).ok()
     }
 
     /// Signature over bytes of the engine's own protocol, none on failure.

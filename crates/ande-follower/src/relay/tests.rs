@@ -11,7 +11,7 @@ const RAW: Bytes = Bytes::from_static(b"a transaction");
 
 /// A mempool that never drops a transaction.
 #[derive(Default)]
-struct Pool(Mutex<Vec<Bytes>>);
+struct Pool(Mutex<Vec<Bytes>>, Option<IngressClosed>);
 
 #[async_trait]
 impl TransactionIngress for Pool {
@@ -22,6 +22,10 @@ impl TransactionIngress for Pool {
 
     async fn submit_from(&self, _: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>> {
         futures::future::join_all(raws.into_iter().map(|raw| self.submit(raw))).await
+    }
+
+    fn closed(&self) -> Option<IngressClosed> {
+        self.1
     }
 
     fn pending(&self, hash: B256) -> Option<Bytes> {
@@ -89,6 +93,35 @@ async fn a_validator_relays_only_while_it_has_no_seat() {
     unseated.send_replace(true);
     relay.submit(RAW).await.unwrap();
     assert!(asked.try_recv().is_ok());
+}
+
+#[tokio::test]
+async fn a_relay_is_closed_by_stalled_posting_but_not_by_its_own_mempool() {
+    let (mut relay, _asked) = relay(&[&not_now()]).await;
+    let stalled = |reads_l1| IngressClosed::PostingStalled { minutes: 800, reads_l1 };
+    for (own, counts) in
+        [(stalled(true), true), (stalled(false), false), (IngressClosed::Unregistered, false)]
+    {
+        relay.pool = Arc::new(Pool(Mutex::default(), Some(own)));
+        relay.is_needed = watch::channel(true).1;
+        assert_eq!(relay.closed(), counts.then_some(own));
+        relay.is_needed = watch::channel(false).1;
+        assert_eq!(relay.closed(), Some(own), "a node with a seat");
+    }
+}
+
+#[tokio::test]
+async fn a_relay_is_closed_while_no_validator_responds() {
+    let (mut relay, _asked) = relay(&[&not_now()]).await;
+    let (garbled, _requests) = self::relay(&[&json!("no JSON-RPC response")]).await;
+    let responding = std::mem::replace(&mut relay.validators, garbled.validators);
+    relay.submit(RAW).await.unwrap_err();
+    assert_eq!(relay.closed(), Some(IngressClosed::NoValidator));
+    relay.validators = responding;
+    relay.submit(RAW).await.unwrap_err();
+    assert_eq!(relay.closed(), None, "one rejected transaction closes nothing");
+    relay.validators = watch::channel(Vec::new()).1;
+    assert_eq!(relay.closed(), Some(IngressClosed::NoValidator));
 }
 
 fn not_now() -> Value {

@@ -38,9 +38,9 @@ use tracing::{debug, info, warn};
 
 use self::roster::{Registration, Roster, current_set};
 
-/// Pause between questions to nodes whose address is unknown.
+/// Pause between questions while a node has not responded since the start. Readiness waits for it.
 const ASK_INTERVAL: Duration = Duration::from_secs(1);
-/// Pause between questions to nodes whose address is known: they may move.
+/// Pause between questions once all nodes have responded: they may move.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// Pause between the greetings of a node without a vote: there may be many such nodes.
 const LISTEN_INTERVAL: Duration = Duration::from_secs(30);
@@ -252,7 +252,7 @@ impl PeerDirectory {
                 warn!("{warning}");
             }
             has_warned = warning.is_some();
-            let complete = endpoints.iter().all(|it| self.known.lock().contains_key(&it.node_id));
+            let complete = endpoints.iter().all(|it| self.book.borrow().contains_key(&it.node_id));
             tokio::time::sleep(if complete { REFRESH_INTERVAL } else { ASK_INTERVAL }).await;
         }
     }

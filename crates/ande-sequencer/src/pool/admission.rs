@@ -4,11 +4,11 @@
 //! Every step works on lists. A client may send one transaction and a validator hundreds, and the
 //! fixed cost of each step is paid once per list.
 
-use std::sync::Arc;
+use std::sync::{Arc, atomic::Ordering};
 
 use alloy_primitives::{B256, Bytes};
 use alloy_rlp::Encodable as _;
-use ande_consensus_api::SubmitError;
+use ande_consensus_api::{IngressClosed, SubmitError};
 use ande_ecdsa::Hint;
 use ande_failpoint::failpoint;
 use ande_fees::ClosingSpace;
@@ -251,7 +251,9 @@ impl TransactionPool {
         let Some(journaling) = journaling.filter(|_| !new.is_empty()) else { return Ok(()) };
         failpoint("ingress-before-journal").await;
         let entries: Vec<_> = new.iter().map(|it| (it.hash, it.raw.clone())).collect();
-        self.store.journal_append(&entries).await?;
+        let written = self.store.journal_append(&entries).await;
+        self.is_journal_unwritable.store(written.is_err(), Ordering::Relaxed);
+        written?;
         failpoint("ingress-after-journal").await;
         journaling.succeed();
         Ok(())
@@ -384,7 +386,7 @@ impl TransactionPool {
 
 fn unwritten(error: &StoreError) -> Refusal {
     warn!(%error, "the mempool journal cannot be written");
-    Refusal::Node("the mempool journal cannot be written".into())
+    Refusal::Node(IngressClosed::JournalUnwritable.to_string())
 }
 
 fn refuse(arrivals: &[Arrival], refusal: &Refusal, outcomes: &mut [Taken]) {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_consensus_api::IngressClosed;
 use ande_l1::L1View;
 use ande_primitives::NodeId;
 use tokio::sync::watch;
@@ -18,26 +19,28 @@ pub(crate) struct Inclusion {
 }
 
 impl Inclusion {
-    /// Returns the reason for rejecting transactions, or `None` while they are accepted.
-    pub(crate) fn refusal(&self) -> Option<String> {
+    /// Returns why transactions are rejected, or `None` while they are accepted.
+    pub(crate) fn closed(&self) -> Option<IngressClosed> {
         let view = self.l1.borrow();
-        if !view.validators.is_empty()
-            && !view.validators.iter().any(|validator| validator.node_id == self.me)
-        {
-            return Some(
-                "this node belongs to no registered validator, so no validator would accept the \
-                 transaction from it; send it to a validator's node"
-                    .to_owned(),
-            );
-        }
         let halt_timeout = view.config.map(|config| config.halt_timeout);
         let limit = limit_before(halt_timeout, self.limit);
-        let since = since_last_batch(&view).filter(|since| *since > limit)?;
-        Some(format!(
-            "as far as this node knows, L1 has accepted no batch for {} minutes, so a new era \
-             could reorg the transaction out; send it again when batches are accepted",
-            since.as_secs() / 60
-        ))
+        if let Some(since) = since_last_batch(&view).filter(|since| *since > limit) {
+            let (minutes, reads_l1) = (since.as_secs() / 60, view.is_up());
+            return Some(IngressClosed::PostingStalled { minutes, reads_l1 });
+        }
+        let is_registered = view.validators.iter().any(|validator| validator.node_id == self.me);
+        (!is_registered && !view.validators.is_empty()).then_some(IngressClosed::Unregistered)
+    }
+
+    /// Returns the error message for a client, or `None` while transactions are accepted.
+    pub(crate) fn refusal(&self) -> Option<String> {
+        let closed = self.closed()?;
+        let advice = if closed == IngressClosed::Unregistered {
+            "no validator would accept the transaction from it; send it to a validator's node"
+        } else {
+            "a new era could reorg the transaction out; send it again when batches are accepted"
+        };
+        Some(format!("{closed}, so {advice}"))
     }
 }
 

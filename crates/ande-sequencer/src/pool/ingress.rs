@@ -1,12 +1,14 @@
 //! Where transactions enter: admission, journal, then gossip to every validator.
 
 use std::{
-    sync::Arc,
+    sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
 };
 
 use alloy_primitives::{Address, B256};
-use ande_consensus_api::{ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress};
+use ande_consensus_api::{
+    IngressClosed, ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress,
+};
 use ande_l1::L1View;
 use ande_primitives::NodeId;
 use async_trait::async_trait;
@@ -93,6 +95,12 @@ impl ListIngress for Ingress {
 impl TransactionIngress for Ingress {
     async fn submit(&self, raw: Bytes) -> Result<B256, SubmitError> {
         self.submit_all(vec![raw]).await.swap_remove(0)
+    }
+
+    fn closed(&self) -> Option<IngressClosed> {
+        let is_unwritable = self.pool.is_journal_unwritable.load(Ordering::Relaxed);
+        let unwritable = is_unwritable.then_some(IngressClosed::JournalUnwritable);
+        self.inclusion.as_ref().and_then(Inclusion::closed).or(unwritable)
     }
 
     fn lists(&self) -> Option<&dyn ListIngress> {

@@ -22,7 +22,10 @@ mod signers;
 mod submit_queue;
 
 use std::{
-    sync::{Arc, atomic::AtomicU64},
+    sync::{
+        Arc,
+        atomic::{AtomicBool, AtomicU64},
+    },
     time::{Duration, Instant},
 };
 
@@ -66,6 +69,8 @@ pub struct TransactionPool {
     recovery: SignerRecovery,
     /// How often [`sender_recheck`] has corrected senders.
     corrections: AtomicU64,
+    /// Whether the last write of clients' new transactions to the journal failed.
+    is_journal_unwritable: AtomicBool,
     metrics: Metrics,
     started: Instant,
     pub(crate) room: BlockRoom,
@@ -124,6 +129,7 @@ impl TransactionPool {
             store,
             recovery: SignerRecovery::new(senders, config, &metrics)?,
             corrections: AtomicU64::new(0),
+            is_journal_unwritable: AtomicBool::new(false),
             metrics,
             started: Instant::now(),
             room,

@@ -3,7 +3,7 @@
 use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alloy_primitives::{B256, Bytes, keccak256};
-use ande_consensus_api::{SubmitError, TransactionIngress as _};
+use ande_consensus_api::{IngressClosed, SubmitError, TransactionIngress as _};
 use ande_execution::SenderSource as _;
 use ande_primitives::{NodeId, NodeKey};
 use ande_sequencer::{SenderCache, SequencerConfig, TransactionPool};
@@ -79,10 +79,12 @@ async fn what_cannot_be_written_is_not_acknowledged_when_it_is_twice_in_a_list()
     let dir = tempfile::tempdir().unwrap();
     let node = Node::evm_with_sets(dir.path()).await;
     node.store.close().await;
+    assert_eq!(ingress_of(&node).closed(), None);
     let raw = wallet(1).tip(0, 1);
     let outcomes = node.pool.take(vec![raw.clone(), raw]).await;
     assert!(outcomes.iter().all(Result::is_err), "{outcomes:?}");
     assert_eq!(node.pool.status().pending, 0);
+    assert_eq!(ingress_of(&node).closed(), Some(IngressClosed::JournalUnwritable));
 }
 
 #[tokio::test(flavor = "multi_thread")]
