@@ -19,7 +19,8 @@ pub trait AttestationSource: Send + Sync {
 pub enum Unattested {
     /// Repeating the request will not help.
     Rejected(String),
-    /// The attester cannot check the batch now.
+    /// The attester cannot check the batch now. Clients do not see the reason, which may name an L1
+    /// provider.
     Unavailable(String),
 }
 
@@ -27,7 +28,21 @@ impl From<Unattested> for RpcError {
     fn from(reason: Unattested) -> Self {
         match reason {
             Unattested::Rejected(reason) => Self::Failed(reason),
-            Unattested::Unavailable(reason) => Self::Unavailable(reason),
+            Unattested::Unavailable(reason) => {
+                tracing::debug!(reason, "cannot attest a batch");
+                Self::Unavailable("the attester cannot check the batch now; try again".into())
+            }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn clients_do_not_learn_the_l1_provider() {
+        let error = RpcError::from(Unattested::Unavailable("l1.provider.test is down".into()));
+        assert!(!error.to_string().contains("provider"), "{error}");
     }
 }

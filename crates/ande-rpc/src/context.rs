@@ -1,13 +1,17 @@
 //! What every method gets: the services, and what is derived from them once.
 
-use std::{collections::BTreeSet, sync::Arc, time::Instant};
+use std::{
+    collections::BTreeSet,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus_api::Heads;
 use ande_http::AnswerBudget;
 use ande_peer::MemberClaims;
-use ande_primitives::{Commit, EpochSet, Height};
+use ande_primitives::{Commit, EpochSet, Height, Member, NodeId};
 use ande_telemetry::BuildLabels;
 use tokio::sync::{Semaphore, watch};
 
@@ -19,9 +23,23 @@ use crate::{
     views::RecentBlocks,
 };
 
+/// Time for which a process that replaced its predecessor relies on the predecessor's head, so that
+/// a restart in place does not take the node out of the load balancer.
+const SUCCESSOR_GRACE: Duration = Duration::from_secs(10);
+
+/// Who reads the responses of a listener.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Audience {
+    /// Anybody. Responses name no L1 providers, private addresses or posting accounts.
+    Public,
+    /// The node's operator.
+    Operator,
+}
+
 /// The services with what is derived from them once.
 pub(crate) struct Context {
     pub(crate) services: RpcServices,
+    pub(crate) audience: Audience,
     pub(crate) genesis_hash: B256,
     pub(crate) started: Instant,
     /// Bounds clients that wait for their transaction to be in a block.
@@ -65,7 +83,11 @@ fn shown(mut heads: Heads, services: &RpcServices) -> Heads {
 }
 
 impl Context {
-    pub(crate) fn new(services: RpcServices, namespaces: BTreeSet<Namespace>) -> Arc<Self> {
+    pub(crate) fn new(
+        services: RpcServices,
+        namespaces: BTreeSet<Namespace>,
+        audience: Audience,
+    ) -> Arc<Self> {
         let info = &services.info;
         let build = BuildLabels::new(info.version, info.git_sha);
         services.metrics.build_info.set(&build, 1);
@@ -81,6 +103,7 @@ impl Context {
             subscriptions: Semaphore::new(limits.total_subscriptions),
             budget: AnswerBudget::new(limits.unsent_bytes),
             namespaces,
+            audience,
             headers: HeaderCache::default(),
             feed: Feed::after(shown(stored, &services).latest),
             filters: Filters::new(limits.filters, limits.filter_lifetime),
@@ -170,6 +193,31 @@ impl Context {
         let posted = self.services.l1.borrow().tip.map_or(Height(0), |tip| tip.end_height);
         let claimed = set.map_or(Height(0), |set| self.with_claims(set, |claims| claims.height()));
         latest.max(posted).max(claimed).max(self.services.view.borrow().heard)
+    }
+
+    /// Whether a block source or a quorum of `set` has told this node its height since the start.
+    /// Until then, [`Self::known_height`] may be far too low.
+    pub(crate) fn knows_head(&self, set: Option<&EpochSet>) -> bool {
+        let services = &self.services;
+        let has_greeted_quorum = |set: &EpochSet| {
+            let greeted: BTreeSet<_> = services.peers.borrow().keys().copied().collect();
+            let weight = self.weight_with(set, |node| greeted.contains(node));
+            set.quorum.is_reached(weight, set.committee.total_weight())
+        };
+        let is_confirmed = services.view.borrow().source_confirmed_head;
+        is_confirmed
+            || (services.info.is_successor && self.started.elapsed() < SUCCESSOR_GRACE)
+            || set.is_some_and(has_greeted_quorum)
+    }
+
+    /// Returns the weight in `set` of this node's validator and of the members whose node `counts`.
+    pub(crate) fn weight_with(&self, set: &EpochSet, counts: impl Fn(&NodeId) -> bool) -> u64 {
+        let l1 = self.services.l1.borrow();
+        let is_counted = |member: &&Member| {
+            Some(member.signer) == self.services.info.signer
+                || l1.endpoint_of(member).is_some_and(|it| counts(&it.node_id))
+        };
+        set.committee.members().iter().filter(is_counted).map(|member| member.weight).sum()
     }
 
     /// Evaluates the greetings of the other members of a set.

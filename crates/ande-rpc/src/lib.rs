@@ -66,7 +66,8 @@ pub use server::{
 };
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
 pub use views::{
-    AnnouncedPrice, FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees,
+    AnnouncedPrice, Check, FeeFund, FeePricing, Fees, LastReport, Problem, ScheduledChange,
+    Severity, ValidatorFees,
 };
 
 use error::RpcError;

@@ -160,11 +160,12 @@ pub(super) const ALERTS: &[Alert] = &[
                unless haproxy_backend_backup_servers > 0",
         hold: "15s",
         summary: "the load balancer has no healthy node in {{ $labels.proxy }}",
-        meaning: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready.",
+        meaning: "No node returns 200 on `/lbz`. All nodes are down, draining or unable to \
+                  serve reads.",
         look: &[
             "curl -s $LB_STATS/metrics | grep -E '^haproxy_server_status.*be_write.* 1$'",
             "curl -si $RPC/lbz",
-            "curl -s $RPC/readyz | jq .",
+            "curl -s $OPS/readyz | jq .",
         ],
         act: &[
             "Request `/readyz` from each node. The response names the failing check.",
@@ -194,7 +195,7 @@ pub(super) const ALERTS: &[Alert] = &[
         meaning: "The node does not return 200 on `/lbz`. Unless AndeNodeDown fires for it too, \
                   the node is running but not ready, or the load balancer cannot reach it.",
         look: &[
-            "curl -s $RPC/readyz | jq .",
+            "curl -s $OPS/readyz | jq .",
             "curl -s $LB_STATS/metrics | grep be_write | grep check_",
         ],
         act: &[

@@ -28,7 +28,7 @@ const PROOF_CHUNK_BYTES: usize = 8 << 20;
 const MAX_PROOF_TRANSACTIONS: u32 = 1 << 20;
 
 pub(crate) async fn get_status(context: Arc<Context>, _: Args) -> Result<Value, RpcError> {
-    Ok(status(&context).await)
+    Ok(status(&context, context.audience).await)
 }
 
 pub(crate) async fn get_certificate(

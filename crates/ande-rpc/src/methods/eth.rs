@@ -38,7 +38,8 @@ pub(crate) async fn syncing(context: Arc<Context>, _: Args) -> Result<SyncStatus
     let set = context.current_set().await?;
     let highest = context.known_height(set.as_deref());
     let latest = context.heads().latest;
-    if highest.0.saturating_sub(latest.0) <= context.services.limits.ready_lag {
+    let is_near = highest.0.saturating_sub(latest.0) <= context.services.limits.ready_lag;
+    if is_near && context.knows_head(set.as_deref()) {
         return Ok(SyncStatus::None);
     }
     Ok(SyncStatus::Info(Box::new(SyncInfo {

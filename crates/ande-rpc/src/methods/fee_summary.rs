@@ -13,7 +13,9 @@ use ande_primitives::Height;
 use super::{args::Args, fees};
 use crate::{
     AnnouncedPrice, FeeFund, FeePricing, Fees, Finances, LastReport, RpcError, ScheduledChange,
-    ValidatorFees, context::Context, runway_days,
+    ValidatorFees,
+    context::{Audience, Context},
+    runway_days,
 };
 
 const TRANSFER_GAS: u64 = 21_000;
@@ -24,6 +26,9 @@ pub(crate) async fn get_fees(context: Arc<Context>, _: Args) -> Result<Fees, Rpc
         .map(|it| ValidatorFees { id: it.id, signer: it.signer, ..ValidatorFees::default() })
         .collect();
     let mut summary = summary(&context, validators).await?;
+    if context.audience == Audience::Public {
+        summary.validators.iter_mut().for_each(|validator| validator.poster = None);
+    }
     if let Some(pricing) = &mut summary.pricing {
         pricing.suggested_tip = U256::from(fees::suggested_tip(&context).await?);
         let gas_price = U256::from(fees::suggested_price(&context).await?);

@@ -38,7 +38,8 @@ fn methods() -> Vec<Value> {
     vec![
         method(
             "ande_status",
-            "Returns the node's status, the same document as `/status`",
+            "Returns the node's status. The ops listener returns the same document as `/status`, and \
+             the public listeners only its part about the chain",
             &[],
             component("Status"),
         ),
@@ -384,7 +385,7 @@ fn schemas() -> Value {
             ("signature", bytes(), true),
         ]),
         "Status": object("The status of the node", vec![
-            ("service", any(), true),
+            ("service", any(), false),
             ("node", any(), true),
             ("mode", text(), true),
             ("executor", text(), true),
@@ -392,6 +393,7 @@ fn schemas() -> Value {
             ("ready", flag(), true),
             ("draining", flag(), true),
             ("paused", flag(), true),
+            ("problems", list(any()), true),
             ("checks", any(), true),
             ("warnings", list(text()), true),
             ("chain", any(), true),

@@ -30,9 +30,10 @@ async fn healthz() -> &'static str {
 }
 
 async fn readyz(State(context): State<Arc<Context>>) -> Response {
-    let readiness = Readiness::of(&context).await;
-    let status = if readiness.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, Json(readiness)).into_response()
+    let readiness = Readiness::of(&context, context.audience).await;
+    let status =
+        if readiness.is_ready() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
+    (status, Json(readiness.body())).into_response()
 }
 
 /// Lets a proxy send the other validators to the node that its remote signer serves.
@@ -45,12 +46,13 @@ async fn activez(State(context): State<Arc<Context>>) -> (StatusCode, &'static s
     }
 }
 
-/// For `http-check disable-on-404`: 404 keeps sessions and sends nothing new, 503 is down.
+/// For `http-check disable-on-404`: 404 keeps sessions and sends nothing new, 503 is down. A
+/// node that is not ready stays in the load balancer as long as it serves reads.
 async fn lbz(State(context): State<Arc<Context>>) -> (StatusCode, &'static str) {
     if context.services.draining.is_on() {
         return (StatusCode::NOT_FOUND, "draining");
     }
-    if Readiness::of(&context).await.ready {
+    if Readiness::of(&context, context.audience).await.serves_reads() {
         (StatusCode::OK, "ready")
     } else {
         (StatusCode::SERVICE_UNAVAILABLE, "not ready")

@@ -19,7 +19,7 @@ use tower::ServiceBuilder;
 use super::{fee_metrics, front::Front, health, json_rpc::json_rpc, page, serve, timeout};
 use crate::{
     RpcServices,
-    context::Context,
+    context::{Audience, Context},
     views::{Readiness, status},
 };
 
@@ -37,7 +37,7 @@ pub fn serve_ops(
 ) -> std::io::Result<impl Future<Output = ()>> {
     let limits = services.limits;
     let namespaces = services.apis.ops.clone();
-    let context = Context::new(services, namespaces);
+    let context = Context::new(services, namespaces, Audience::Operator);
     let (rpc, sessions) = json_rpc(&context).map_err(std::io::Error::other)?;
     let routes = health::routes()
         .merge(page::routes())
@@ -62,9 +62,9 @@ pub(super) fn status_routes(are_served: bool) -> Router<Arc<Context>> {
 
 async fn metrics(State(context): State<Arc<Context>>) -> Response {
     let services = &context.services;
-    let readiness = Readiness::of(&context).await;
+    let readiness = Readiness::of(&context, Audience::Operator).await;
     services.metrics.chain_sync_lag.set(readiness.lag_blocks);
-    services.metrics.node_draining.set_flag(readiness.checks.draining);
+    services.metrics.node_draining.set_flag(services.draining.is_on());
     services.metrics.node_time.set(now_ms() as f64 / 1_000.0);
     fee_metrics::update(&context).await;
     let engine = services.engine_metrics.map(|export| export()).unwrap_or_default();
@@ -73,5 +73,5 @@ async fn metrics(State(context): State<Arc<Context>>) -> Response {
 }
 
 async fn status_json(State(context): State<Arc<Context>>) -> Json<Value> {
-    Json(status(&context).await)
+    Json(status(&context, Audience::Operator).await)
 }

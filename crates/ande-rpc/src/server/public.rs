@@ -22,7 +22,10 @@ use super::{
     HEADER_NODE, HEADER_PROPOSER, front::Front, health, json_rpc::json_rpc, ops::status_routes,
     rest, serve, timeout,
 };
-use crate::{RpcServices, context::Context};
+use crate::{
+    RpcServices,
+    context::{Audience, Context},
+};
 
 /// How long a browser need not ask again whether it may call, as in geth.
 const PREFLIGHT_AGE: Duration = Duration::from_secs(600);
@@ -43,7 +46,7 @@ pub fn serve_public(
     let limits = services.limits;
     let open = services.metrics.rpc_connections.clone();
     let namespaces = services.apis.public.clone();
-    let context = Context::new(services, namespaces);
+    let context = Context::new(services, namespaces, Audience::Public);
     let (rpc, sessions) = json_rpc(&context).map_err(std::io::Error::other)?;
     let cors = CorsLayer::new()
         .allow_origin(Any)

@@ -4,8 +4,10 @@ mod batch;
 mod bridge;
 mod certificate;
 mod committee;
+mod duties;
 mod fees;
 mod forced;
+mod problem;
 mod readiness;
 mod recent_blocks;
 mod status;
@@ -14,6 +16,7 @@ mod turn;
 pub use self::fees::{
     AnnouncedPrice, FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees,
 };
+pub use self::problem::{Check, Problem, Severity};
 pub(crate) use self::{
     batch::{BatchView, TransactionProof, state_name},
     bridge::{DepositView, MessageProof, MessageState, MessageView},

@@ -1,4 +1,7 @@
-//! `/status`: everything an operator asks first. Names of earlier systems are kept.
+//! `/status` and `ande_status`. Names of earlier systems are kept.
+//!
+//! The document holds facts about the chain, which anybody may read. [`add_private`] adds what only
+//! the operator may see.
 
 use ande_clock::now_ms;
 use ande_consensus_api::{EnginePhase, View};
@@ -9,16 +12,16 @@ use ande_signing::Role;
 use ande_store::{BatchState, BatchSummary};
 use serde_json::{Value, json};
 
-use super::{Readiness, state_name, turn::Turn};
-use crate::context::Context;
+use super::{Check, Readiness, state_name, turn::Turn};
+use crate::context::{Audience, Context};
 
 /// Recent batches that are counted by state.
 const COUNTED_BATCHES: u64 = 100;
 /// Recent batches that are shown.
 const SHOWN_BATCHES: u64 = 5;
 
-pub(crate) async fn status(context: &Context) -> Value {
-    let readiness = Readiness::of(context).await;
+pub(crate) async fn status(context: &Context, audience: Audience) -> Value {
+    let readiness = Readiness::of(context, audience).await;
     let set = context.current_set().await.ok().flatten();
     let batches = batches(context).await;
     let services = &context.services;
@@ -40,7 +43,6 @@ pub(crate) async fn status(context: &Context) -> Value {
         .and_then(|signer| set.as_ref()?.committee.get(signer))
         .map(|member| member.id);
     let tolerance = set.as_ref().map(|set| set.committee.fault_tolerance(set.quorum));
-    let peers = peers(context, &view.peers);
     let blocks = context.recent.read(&services.store, heads.latest).await.unwrap_or_default();
     let latest_ms = blocks.first().map(|block| block.timestamp_ms);
     let turn = match rules {
@@ -49,15 +51,9 @@ pub(crate) async fn status(context: &Context) -> Value {
     };
     let mode = info.mode(set.as_deref());
     let forks = services.forks.borrow().clone();
-    let poster = services.finances.borrow().poster.clone();
     let fork = services.evm.as_ref().map(|evm| forks.schedule.at(evm.head().timestamp).name());
-    json!({
+    let mut status = json!({
         "time_ms": now_ms(),
-        "service": {
-            "name": "ande-node",
-            "version": info.version,
-            "git_sha": info.git_sha,
-        },
         "node": {
             "name": info.name,
             "node_id": info.node_id,
@@ -67,14 +63,13 @@ pub(crate) async fn status(context: &Context) -> Value {
         "executor": info.executor,
         "settings": info.settings,
         "forks": forks,
-        "execution_client": execution_client(context),
-        "remote_signer": remote_signer(context),
         "uptime_ms": millis(context.started.elapsed()),
-        "ready": readiness.ready,
-        "draining": readiness.checks.draining,
-        "paused": readiness.checks.paused,
-        "checks": readiness.checks,
-        "warnings": readiness.warnings,
+        "ready": readiness.is_ready(),
+        "draining": readiness.has(Check::Draining),
+        "paused": readiness.has(Check::Paused),
+        "problems": readiness.problems,
+        "checks": readiness.checks(),
+        "warnings": readiness.warnings(),
         "fault_tolerance": tolerance,
         "chain": {
             "l2_chain_id": info.l2_chain_id,
@@ -105,13 +100,11 @@ pub(crate) async fn status(context: &Context) -> Value {
         },
         "consensus": {
             "phase": phase(&view.phase),
-            "halted": match &view.phase { EnginePhase::Halted(reason) => Some(reason), _ => None },
             "height": view.height,
             "round": view.round,
             "round_ms": view.round_since.map(|since| millis(since.elapsed())),
             "proposer_wait_ms": millis(view.proposer_wait),
             "proposal": view.proposal,
-            "refusal": view.refusal,
             "epoch": view.epoch,
             "window": window,
             "skip": view.skip,
@@ -133,17 +126,40 @@ pub(crate) async fn status(context: &Context) -> Value {
             "queued": pool.queued,
             "bytes": pool.bytes,
         },
-        "validators": set.as_ref().map(|set| members(context, set, &view)),
+        "validators": set.as_ref().map(|set| members(context, set, &view, audience)),
         "blocks": blocks,
         "batches": batches.recent,
         "forced": forced(context).await,
         "batcher": batches.batcher,
         "posting": batches.posting,
-        "poster": poster,
         "settlement": batches.settlement,
         "l1": l1(context),
-        "peers": peers,
-    })
+    });
+    if audience == Audience::Operator {
+        add_private(context, &view, &mut status);
+    }
+    status
+}
+
+/// Adds the operator's infrastructure, and the errors that may name it.
+fn add_private(context: &Context, view: &View, status: &mut Value) {
+    let (services, info) = (&context.services, &context.services.info);
+    status["service"] =
+        json!({ "name": "ande-node", "version": info.version, "git_sha": info.git_sha });
+    status["execution_client"] = execution_client(context);
+    status["remote_signer"] = remote_signer(context);
+    status["poster"] = json!(services.finances.borrow().poster);
+    status["peers"] = peers(context, &view.peers);
+    status["consensus"]["refusal"] = json!(view.refusal);
+    status["consensus"]["halted"] = match &view.phase {
+        EnginePhase::Halted(reason) => json!(reason),
+        _ => Value::Null,
+    };
+    if info.settles {
+        let l1 = services.l1.borrow();
+        status["l1"]["error"] = json!(l1.error);
+        status["l1"]["endpoints"] = json!(l1.endpoints);
+    }
 }
 
 /// The remote signer; null without one.
@@ -260,8 +276,13 @@ async fn forced(context: &Context) -> Value {
 }
 
 /// The committee of the height being decided, with what is known of its nodes.
-fn members(context: &Context, set: &EpochSet, view: &View) -> Value {
+fn members(context: &Context, set: &EpochSet, view: &View, audience: Audience) -> Value {
     let info = &context.services.info;
+    // Registered endpoints are on L1, but those of a cluster are the operator's own addresses.
+    let shows_endpoints = info.settles || audience == Audience::Operator;
+    // A node that only follows has no consensus connections, and cannot tell who is connected.
+    let connects = info.signer.is_some()
+        && !matches!(view.phase, EnginePhase::Following | EnginePhase::CutOff);
     let latest = context.heads().latest;
     let l1 = context.services.l1.borrow();
     let hellos = context.services.peers.borrow();
@@ -273,19 +294,22 @@ fn members(context: &Context, set: &EpochSet, view: &View) -> Value {
             let is_self = Some(member.signer) == info.signer;
             let hello = validator.and_then(|validator| hellos.get(&validator.node_id));
             let name = hello.and_then(|hello| hello.plain_name());
-            json!({
+            let mut entry = json!({
                 "id": member.id,
                 "signer": member.signer,
                 "weight": member.weight,
                 "name": if is_self { Some(info.name.as_str()) } else { name },
-                "endpoint": validator.map(|validator| &validator.rpc_endpoint),
+                "endpoint": validator.filter(|_| shows_endpoints).map(|it| &it.rpc_endpoint),
                 "status": validator.map(|validator| validator.status),
                 "is_self": is_self,
                 "is_proposer": Some(member.signer) == view.proposer,
-                "connected": is_self
-                    || validator.is_some_and(|it| view.peers.contains(&it.node_id)),
                 "height": if is_self { Some(latest) } else { hello.map(|hello| hello.height) },
-            })
+            });
+            if connects {
+                let is_peer = validator.is_some_and(|it| view.peers.contains(&it.node_id));
+                entry["connected"] = (is_self || is_peer).into();
+            }
+            entry
         })
         .collect()
 }
@@ -305,8 +329,6 @@ fn l1(context: &Context) -> Value {
         "coordinators": l1.coordinators.all(),
         "up": l1.is_up(),
         "age_ms": l1.age().map(millis),
-        "error": l1.error,
-        "endpoints": l1.endpoints,
         "latest": l1.latest,
         "final": l1.final_block,
         "era": l1.era,

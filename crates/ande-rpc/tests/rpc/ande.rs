@@ -21,7 +21,7 @@ fn from<T: serde::de::DeserializeOwned>(value: &Value) -> T {
 }
 
 /// Batch `index` over the committed heights `first..=last`.
-fn row(node: &Node, index: u64, parent: B256, first: u64, last: u64) -> BatchRow {
+pub(crate) fn row(node: &Node, index: u64, parent: B256, first: u64, last: u64) -> BatchRow {
     let commits = &node.commits[first as usize - 1..last as usize];
     let hashes: Vec<B256> =
         commits.iter().flat_map(|commit| commit.block.transactions.iter().map(keccak256)).collect();
@@ -309,7 +309,7 @@ async fn status_says_what_an_operator_asks() {
         ("/consensus/height", json!(1)),
         ("/consensus/validators", json!(4)),
         ("/consensus/window", json!(0)),
-        ("/consensus/peers", json!(1)),
+        ("/consensus/peers", json!(2)),
         ("/chain/latest", json!(1)),
         ("/chain/l2_chain_id", json!(CHAIN)),
         ("/queue/capacity", json!(20_000)),

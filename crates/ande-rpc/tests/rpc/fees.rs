@@ -203,8 +203,11 @@ async fn a_chain_without_fees_shows_the_posting_account() {
     node.finances.send_modify(|finances| finances.poster = poster.clone());
     let Fees { pricing, fund, validators, .. } = fees(&node).await;
     assert_eq!((pricing, fund), (None, None));
+    assert_eq!(validators[0].poster, None, "the posting account is not public");
+    let private = node.call_ops("ande_getFees", json!([])).await.unwrap();
+    let validators = serde_json::from_value::<Fees>(private).unwrap().validators;
     assert_eq!((&validators[0].poster, &validators[1].poster), (&poster, &None));
-    assert_eq!(node.call("ande_status", json!([])).await.unwrap()["poster"], json!(poster));
+    assert_eq!(node.call_ops("ande_status", json!([])).await.unwrap()["poster"], json!(poster));
     assert_eq!(metric(&node, "ande_l1_signer_balance_wei").await, 6.0);
     assert_eq!(metric(&node, "ande_l1_signer_runway_seconds").await, 172_800.0);
 }

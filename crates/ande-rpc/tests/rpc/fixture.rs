@@ -211,6 +211,7 @@ pub(crate) struct Pool {
     pub(crate) arrivals: broadcast::Sender<B256>,
     pub(crate) taken: Mutex<HashMap<B256, Bytes>>,
     pub(crate) refuse: Mutex<Option<SubmitError>>,
+    pub(crate) closed: Mutex<Option<ande_consensus_api::IngressClosed>>,
     pub(crate) delay: Mutex<Option<Duration>>,
     pub(crate) order: Mutex<Vec<B256>>,
     /// The lengths of those that it got; none when it takes no lists.
@@ -223,6 +224,7 @@ impl Default for Pool {
             arrivals: broadcast::Sender::new(64),
             taken: Mutex::default(),
             refuse: Mutex::default(),
+            closed: Mutex::default(),
             delay: Mutex::default(),
             order: Mutex::default(),
             lists: Mutex::new(Some(Vec::new())),
@@ -240,6 +242,10 @@ impl ListIngress for Pool {
 
 #[async_trait]
 impl TransactionIngress for Pool {
+    fn closed(&self) -> Option<ande_consensus_api::IngressClosed> {
+        *self.closed.lock().unwrap()
+    }
+
     fn lists(&self) -> Option<&dyn ListIngress> {
         self.lists.lock().unwrap().is_some().then_some(self)
     }
@@ -436,7 +442,8 @@ impl Node {
             proposer: Some(key(1).address()),
             is_proposer: true,
             is_validator: true,
-            peers: vec![node_key(2).id()],
+            peers: vec![node_key(2).id(), node_key(3).id()],
+            source_confirmed_head: true,
             ..View::default()
         });
         let l1 = watch::Sender::new(L1View {

@@ -2,23 +2,29 @@
 
 use std::time::{Duration, Instant};
 
-use ande_consensus_api::{EnginePhase, Successor};
+use alloy_primitives::B256;
+use ande_consensus_api::{EnginePhase, IngressClosed, Successor, View};
 use ande_l1::{BatchTip, L1View};
 use ande_primitives::{EpochSet, Height, QuorumFraction};
+use ande_rpc::{Poster, RpcApis};
 use serde_json::{Value, json};
 
 use crate::fixture::{Node, hello, key, node_key, set};
 
 async fn ready(node: &Node) -> (u16, u16, Value) {
     let lbz = node.get("/lbz").await.status().as_u16();
-    let response = node.get("/readyz").await;
+    let response = node.ops("/readyz").await;
     let (status, body): (_, Value) = (response.status().as_u16(), response.json().await.unwrap());
     // In every test, each failed check must come with its reason and remedy.
     let reasons = body["reasons"].as_array().unwrap();
     let required = ["db", "synced", "engine", "clock", "draining"].into_iter();
     let failed: Vec<_> = required.filter(|it| body["checks"][it] == (*it == "draining")).collect();
     let named: Vec<_> = reasons.iter().map(|it| it["check"].as_str().unwrap()).collect();
-    assert_eq!((named, reasons.is_empty()), (failed, status == 200), "{body}");
+    assert!(failed.iter().all(|check| named.contains(check)), "{body}");
+    assert_eq!(reasons.is_empty(), status == 200, "{body}");
+    assert_eq!(node.get("/readyz").await.status(), status, "the public listener agrees");
+    let problems = node.call_ops("ande_status", json!([])).await.unwrap()["problems"].take();
+    assert!(problems.as_array().unwrap().starts_with(reasons), "the status agrees: {problems}");
     assert!(reasons.iter().all(|it| it["what"] != "" && it["remedy"] != ""), "{body}");
     (status, lbz, body)
 }
@@ -42,7 +48,122 @@ async fn a_follower_that_is_cut_off_says_why() {
     node.view.send_modify(|view| {
         (view.phase, view.refusal) = (EnginePhase::CutOff, Some("pruned".into()));
     });
-    assert_eq!(ready(&node).await.2["reasons"][0]["what"], "pruned");
+    assert_eq!(ready(&node).await.2["reasons"][0]["what"], "this node gets no blocks: pruned");
+}
+
+/// Returns the codes of `/readyz` and `/lbz`, and the check and text of the first reason.
+async fn verdict(node: &Node) -> (u16, u16, String) {
+    let (readyz, lbz, body) = ready(node).await;
+    let text = |key: &str| body["reasons"][0][key].as_str().unwrap_or_default().to_owned();
+    (readyz, lbz, format!("{}: {}", text("check"), text("what")))
+}
+
+#[tokio::test]
+async fn a_node_serves_nothing_until_a_quorum_or_a_source_has_confirmed_the_head() {
+    let node = Node::start().await;
+    node.view.send_modify(|view| view.source_confirmed_head = false);
+    // Node 9 has no seat. Nodes 1, 2 and 3 are a quorum.
+    for (peer, code) in [(9, 503), (2, 503), (3, 200)] {
+        node.peers.send_modify(|book| drop(book.insert(node_key(peer).id(), hello(peer, "n", 0))));
+        let (readyz, lbz, reason) = verdict(&node).await;
+        assert_eq!((readyz, lbz, reason.starts_with("head")), (code, code, code == 503));
+        assert_eq!(node.call("eth_syncing", json!([])).await.unwrap() == false, code == 200);
+    }
+}
+
+#[tokio::test]
+async fn a_validator_that_cannot_vote_is_not_ready_and_still_serves_reads() {
+    let node = Node::start().await;
+    let healthy = node.view.borrow().clone();
+    let why = || Some("height 7 is signed".to_owned());
+    for (view, check, words) in [
+        (View { rejected_vote: why(), ..healthy.clone() }, "signer", "height 7 is signed"),
+        (View { abstention: why(), ..healthy.clone() }, "signer", "height 7 is signed"),
+        (View { peers: Vec::new(), ..healthy.clone() }, "quorum", "weight 10 of 40"),
+    ] {
+        node.view.send_replace(view);
+        let (readyz, lbz, reason) = verdict(&node).await;
+        assert_eq!((readyz, lbz), (503, 200), "{reason}");
+        assert!(reason.starts_with(check) && reason.contains(words), "{reason}");
+    }
+    let unseated = View { is_validator: false, rejected_vote: why(), peers: Vec::new(), ..healthy };
+    node.view.send_replace(unseated);
+    assert_eq!(verdict(&node).await.0, 200);
+}
+
+#[tokio::test]
+async fn a_node_that_rejects_every_transaction_is_not_ready_and_still_serves_reads() {
+    let mut node = Node::start().await;
+    node.block(vec![]).await;
+    let (state, error) = (ande_store::BatchState::Failed, Some("call escapeBatch()".into()));
+    let row = ande_store::BatchRow { state, error, ..crate::ande::row(&node, 1, B256::ZERO, 1, 1) };
+    node.store.put_batch(&row).await.unwrap();
+    let (readyz, _, body) = ready(&node).await;
+    assert!(readyz == 200 && body["warnings"].to_string().contains("escapeBatch"), "{body}");
+    let stalled = IngressClosed::PostingStalled { minutes: 1_561, reads_l1: true };
+    for (closed, words) in [
+        (stalled, "1561 minutes; the contract rejects batch 1: call escapeBatch()"),
+        (IngressClosed::Unregistered, "no registered validator"),
+        (IngressClosed::JournalUnwritable, "journal"),
+        (IngressClosed::NoValidator, "no validator responds"),
+    ] {
+        *node.pool.closed.lock().unwrap() = Some(closed);
+        let (readyz, lbz, reason) = verdict(&node).await;
+        assert_eq!((readyz, lbz), (503, 200), "{reason}");
+        assert!(reason.starts_with("transactions") && reason.contains(words), "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn a_read_only_node_is_ready_and_says_that_it_rejects_transactions() {
+    let apis = RpcApis { read_only: true, ..RpcApis::default() };
+    let (readyz, _, body) = ready(&Node::start_evm_with(<_>::default(), apis).await).await;
+    assert!(readyz == 200 && body["warnings"].to_string().contains("rpc.read_only"), "{body}");
+}
+
+#[tokio::test]
+async fn a_node_that_only_follows_does_not_call_validators_disconnected() {
+    let node = Node::start().await;
+    node.view.send_modify(|view| (view.phase, view.peers) = (EnginePhase::Following, Vec::new()));
+    let status = node.call_ops("ande_status", json!([])).await.unwrap();
+    assert_eq!(
+        (&status["validators"][1]["connected"], &status["ready"]),
+        (&Value::Null, &json!(true))
+    );
+}
+
+#[tokio::test]
+async fn public_listeners_name_no_provider_address_or_posting_account() {
+    let node = Node::start().await;
+    let secret = || Some("secret".to_owned());
+    node.l1.send_modify(|l1| {
+        (l1.last_ok, l1.error, l1.final_error, l1.forced_error) =
+            (None, secret(), secret(), secret());
+        let (url, standing) = ("https://secret".into(), ande_l1::Standing::Agrees);
+        l1.endpoints = vec![ande_l1::EndpointStatus { url, standing, size_limit: None }];
+    });
+    let (p2p_address, version) = ("secret:30303".into(), "secret".into());
+    let greeting = ande_peer::Hello { p2p_address, version, ..hello(2, "node-2", 0) };
+    node.peers.send_modify(|book| drop(book.insert(node_key(2).id(), greeting)));
+    node.finances.send_modify(|finances| finances.poster = Some(Poster::default()));
+    let call = |method| json!({ "jsonrpc": "2.0", "id": 1, "method": method });
+    let batch = json!([call("ande_status"), call("ande_getFees")]).to_string();
+    for phase in [EnginePhase::Idle, EnginePhase::CutOff, EnginePhase::Halted("secret".into())] {
+        node.view.send_modify(|view| {
+            (view.phase, view.heard) = (phase, Height(99));
+            (view.refusal, view.abstention) = (secret(), secret());
+        });
+        let mut public = node.post(batch.clone()).await.text().await.unwrap();
+        for path in ["/readyz", "/lbz"] {
+            public += &node.get(path).await.text().await.unwrap();
+        }
+        assert!(!public.contains("secret") && !public.contains("\"balance\""), "{public}");
+        assert!(public.contains("cannot read L1") && public.contains("blockNumber"), "{public}");
+        let private = node.call_ops("ande_status", json!([])).await.unwrap().to_string();
+        for fact in ["https://secret", "secret:30303", "cannot read L1: secret", "\"balance\""] {
+            assert!(private.contains(fact), "{fact} in {private}");
+        }
+    }
 }
 
 #[tokio::test]
@@ -168,7 +289,9 @@ async fn an_unreachable_settlement_chain_is_a_warning() {
         L1View::default(),
         L1View { last_ok: Some(long_ago), error: Some("refused".into()), ..L1View::default() },
     ] {
-        node.l1.send_replace(l1);
+        // The node restores the validators from its database.
+        let validators = node.l1.borrow().validators.clone();
+        node.l1.send_replace(L1View { validators, ..l1 });
         let (readyz, lbz, body) = ready(&node).await;
         assert_eq!((readyz, lbz), (200, 200));
         assert_eq!(body["checks"]["l1"], false);
@@ -238,8 +361,7 @@ async fn a_closed_database_is_not_ready() {
     node.store.close().await;
     let (readyz, lbz, body) = ready(&node).await;
     assert_eq!((readyz, lbz, &body["checks"]["db"]), (503, 503, &Value::from(false)));
-    let error =
-        node.call("eth_getTransactionByHash", serde_json::json!([alloy_primitives::B256::ZERO]));
+    let error = node.call("eth_getTransactionByHash", serde_json::json!([B256::ZERO]));
     let error = error.await.unwrap_err();
     assert_eq!(error["code"], -32603);
     assert_eq!(error["message"], "the node's database cannot be read");

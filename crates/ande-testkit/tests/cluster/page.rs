@@ -58,6 +58,11 @@ async fn the_status_page_shows_what_happens() -> Result<()> {
             browser.wait("the dead node is marked", &gone, BUSY).await?;
             browser.screenshot(&picture("node-down")).await?;
 
+            cluster.kill(2).await?;
+            let no_quorum = "document.body.dataset.state === 'bad' \
+                             && node('problems').textContent.includes('not connected to a quorum')";
+            browser.wait("the page says why the node is not ready", no_quorum, BUSY).await?;
+
             // Texts that validators chose stay texts, and the policy keeps scripts out.
             ensure!(browser.value(HOSTILE).await? == true, "a text became an element");
             ensure!(browser.value(INJECTED).await? == "blocked", "the policy lets a script in");
@@ -103,7 +108,8 @@ const HOSTILE: &str = "(() => {
     const any = { name: evil, status: evil, endpoint: evil, signer: evil, proposer: evil,
         state: evil, error: evil, signers: [evil], id: evil, height: evil, phase: evil };
     show({ time_ms: 1, mode: evil, service: { version: evil }, node: { name: evil }, ready: true,
-        warnings: [evil], chain: { latest: evil, l2_chain_id: evil }, consensus: any, l1: any,
+        problems: [{ what: evil, remedy: evil, severity: evil }],
+        chain: { latest: evil, l2_chain_id: evil }, consensus: any, l1: any,
         validators: [any], blocks: [any], batches: [any] });
     return document.querySelectorAll('#validators tr').length === 1
         && document.images.length === 0 && document.scripts.length === 1

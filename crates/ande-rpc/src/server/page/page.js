@@ -43,15 +43,17 @@ function show(doc) {
   text("name", doc.node?.name);
   text("about", `${doc.mode}, chain ${chain.l2_chain_id}, version ${doc.service?.version}`);
   document.title = `${doc.node?.name} at ${chain.latest}`;
-  const state = consensus.halted ? "halted" : consensus.phase;
-  text("state", doc.ready ? state : `not ready, ${state}`);
-  document.body.dataset.state = doc.ready && !consensus.halted ? "good" : "bad";
-  const warnings = list(doc.warnings).map((warning) => {
+  // The node decides what is wrong, and lists the most severe problem first.
+  const problems = list(doc.problems);
+  const state = !doc.ready ? "bad" : problems.length ? "warning" : "good";
+  text("state", `${{ bad: "not ready, ", warning: "warning, ", good: "" }[state]}${consensus.phase}`);
+  document.body.dataset.state = state;
+  node("problems").replaceChildren(...problems.map((problem) => {
     const item = document.createElement("li");
-    item.textContent = warning;
+    item.textContent = `${problem.what} (${problem.remedy})`;
+    item.dataset.severity = problem.severity;
     return item;
-  });
-  node("warnings").replaceChildren(...warnings);
+  }));
 
   const blocks = list(doc.blocks);
   text("height", chain.latest);
@@ -71,11 +73,11 @@ function show(doc) {
 
   rows("validators", validators, (it) => ({
     key: it.id,
-    classes: [...(it.connected ? [] : ["down"]), ...(it.is_proposer ? ["proposer"] : [])],
+    classes: [...(it.connected === false ? ["down"] : []), ...(it.is_proposer ? ["proposer"] : [])],
     cells: [
       "", it.id, it.name ?? it.signer, it.weight, it.height,
       it.height == null ? "-" : Math.max(0, chain.latest - it.height),
-      it.is_self ? "this node" : it.connected ? "yes" : "no", it.status, it.endpoint,
+      it.is_self ? "this node" : { true: "yes", false: "no" }[it.connected], it.status, it.endpoint,
     ],
   }));
   rows("blocks", blocks, (it) => ({
