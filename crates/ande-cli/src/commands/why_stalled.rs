@@ -15,9 +15,10 @@ use crate::{
 
 #[derive(Debug, Args)]
 #[command(after_help = "Prints the cause, the missing validators, the round, the running \
-    timeout, and any posting account that lacks ether. \
+    timeout, any posting account that lacks ether, and the problems that each node reports. \
     Exits with code 0 if the chain produces blocks or was paused by its operators, and \
-    with 3 if it has stalled.\n\n\
+    with 3 if it has stalled, if no node knows its head, or if the first node rejects every \
+    transaction.\n\n\
     Examples:\n  \
     ande why-stalled --config node.toml\n  \
     ande why-stalled --node http://10.0.0.1:8545 --node http://10.0.0.2:8545 --json")]

@@ -12,6 +12,10 @@ pub(crate) enum Cause {
     Paused,
     /// No node answers.
     NoAnswer,
+    /// No responding node knows whether there are newer blocks.
+    HeadUnknown,
+    /// Blocks come, but the node rejects every transaction.
+    TransactionsRejected,
     /// The settlement chain cannot be read and the next set is needed.
     SettlementDown,
     /// The chain has no first validator set yet.
@@ -28,7 +32,7 @@ pub(crate) enum Cause {
     Halted,
     /// Execution clients give no verdicts.
     ExecutionClientDown,
-    /// Remote signers do not sign.
+    /// Signers or slashing protection do not sign votes.
     SignerDown,
     /// No quorum has the same rules.
     ForkNotReady,

@@ -37,8 +37,8 @@ impl Facts<'_> {
         let mut groups = Vec::new();
         for node in self.answers {
             let own = node.validators().iter().find(|it| Some(it.signer) == node.node.signer);
-            let Some(own) = own else { continue };
-            let there = || node.validators().iter().filter(|it| it.connected);
+            let Some(own) = own.filter(|own| own.connected.is_some()) else { continue };
+            let there = || node.validators().iter().filter(|it| it.connected == Some(true));
             if quorum.is_reached(there().map(|it| it.weight).fold(0, u64::saturating_add), total) {
                 return None;
             }

@@ -22,10 +22,10 @@ pub(crate) fn time(millis: u64) -> String {
     }
 }
 
-/// Describes when L1 was last read, and the latest error.
-pub(super) fn trouble(l1: &Settlement) -> String {
+/// Describes when L1 was last read, and the latest error if the node shows it.
+pub(crate) fn trouble(l1: &Settlement) -> String {
     let age =
         l1.age_ms.map_or("never read".to_owned(), |age| format!("last read {} ago", time(age)));
-    let error = l1.error.as_deref().unwrap_or("no response yet");
-    format!("it was {age}: {}", plain(error))
+    let error = l1.error.as_deref().map(|error| format!(": {}", plain(error)));
+    format!("it was {age}{}", error.unwrap_or_default())
 }

@@ -1,10 +1,7 @@
 //! Finds the validators that do not participate in consensus.
 
-use super::cause::Cause;
-use crate::{
-    nodes::{Asked, NodeStatus, Validator},
-    output::{plain, printable},
-};
+use super::{cause::Cause, reports::silent};
+use crate::nodes::{Asked, NodeStatus, Validator};
 
 /// A validator of the current set that does not participate.
 pub(super) struct Missing<'a> {
@@ -73,35 +70,19 @@ pub(super) fn missing<'a>(
         let connected = answers
             .iter()
             .flat_map(|node| node.validators())
-            .any(|seen| seen.signer == validator.signer && seen.connected);
+            .filter(|seen| seen.signer == validator.signer)
+            .filter_map(|seen| seen.connected)
+            .max();
         match asked {
             Some(Asked { answer: Err(error), .. }) => {
                 add(Cause::QuorumMissing, format!("does not respond ({error})"));
             }
-            _ if !connected => add(Cause::QuorumMissing, "is not connected".to_owned()),
+            _ if connected == Some(false) => {
+                add(Cause::QuorumMissing, "is not connected".to_owned())
+            }
             _ if unnamed => add(Cause::QuorumMissing, "does not respond".to_owned()),
             _ => {}
         }
     }
     missing
-}
-
-/// Returns the reason why a responding node does not vote.
-pub(crate) fn silent(node: &NodeStatus) -> Option<(Cause, String)> {
-    if let Some(reason) = &node.consensus.halted {
-        return Some((Cause::Halted, format!("is halted: {}", plain(reason))));
-    }
-    if node.paused {
-        return Some((Cause::Paused, "is paused".to_owned()));
-    }
-    if let Some(client) = node.execution_client.as_ref().filter(|client| client.health != "up") {
-        let why = plain(client.error.as_deref().unwrap_or(&client.health));
-        let why = format!("has no working execution client: {why}");
-        return Some((Cause::ExecutionClientDown, why));
-    }
-    if let Some(error) = node.remote_signer.as_ref().and_then(|signer| signer.error.as_ref()) {
-        return Some((Cause::SignerDown, format!("has no working signer: {}", printable(error))));
-    }
-    let reason = node.consensus.refusal.as_ref()?;
-    Some((Cause::BlocksRefused, format!("does not vote for the block: {}", plain(reason))))
 }

@@ -7,6 +7,7 @@ mod format;
 mod launch;
 mod missing;
 mod posters;
+mod reports;
 mod settings;
 mod stalled;
 #[cfg(test)]
@@ -18,14 +19,13 @@ use eyre::Result;
 use serde::Serialize;
 
 pub(crate) use clocks::CLOCK_SKEW_MS;
-pub(crate) use format::{named, time};
-pub(crate) use missing::silent;
+pub(crate) use format::{named, time, trouble};
+pub(crate) use reports::{silent, what};
 pub(crate) use settings::differences;
 
 pub(crate) use self::cause::Cause;
 use self::{
     facts::{Facts, progress},
-    format::trouble,
     missing::missing,
     stalled::{why_paused, why_stalled},
 };
@@ -50,6 +50,9 @@ pub(crate) struct Diagnosis {
     pub(crate) missing: BTreeMap<u32, String>,
     /// One-line explanation.
     pub(crate) reason: String,
+    /// The problems that the nodes report about themselves.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) problems: Vec<String>,
     /// The settings in which the validators differ, although they must not.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) differences: Vec<String>,
@@ -58,13 +61,16 @@ pub(crate) struct Diagnosis {
 impl Diagnosis {
     /// A stall without any known block or validator set.
     fn before_blocks(cause: Cause, reason: String) -> Self {
-        let (missing, differences) = (BTreeMap::new(), Vec::new());
-        Self { stalled: true, cause, height: 0, round: 0, missing, reason, differences }
+        let (missing, problems, differences) = (BTreeMap::new(), Vec::new(), Vec::new());
+        Self { stalled: true, cause, height: 0, round: 0, missing, reason, problems, differences }
     }
 
-    /// Returns the reason, followed by one line for each setting that differs.
+    /// Returns the reason, followed by one line for each problem and each setting that differs.
     pub(crate) fn lines(&self) -> String {
         let mut text = format!("{}\n", self.reason);
+        for problem in &self.problems {
+            let _ = writeln!(text, "{problem}");
+        }
         for difference in &self.differences {
             let _ = writeln!(text, "settings differ: {difference}");
         }
@@ -100,7 +106,8 @@ pub(crate) async fn examine(
 pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     let answers: Vec<&NodeStatus> =
         nodes.iter().filter_map(|asked| asked.answer.as_ref().ok()).collect();
-    let Some(best) = answers.iter().copied().max_by_key(|node| progress(node)) else {
+    // On a tie the first node wins, because the configured node also shows its private facts.
+    let Some(best) = answers.iter().copied().rev().max_by_key(|node| progress(node)) else {
         return no_answer(nodes);
     };
     let latest = answers.iter().map(|node| node.chain.latest).max().unwrap_or(0);
@@ -129,16 +136,19 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
         (Cause::Paused, reason)
     } else if stalled {
         why_stalled(&facts, latest, age)
+    } else if let Some(unusable) = reports::unusable(&answers) {
+        unusable
     } else {
         (Cause::NotStalled, not_stalled(&facts, latest, age))
     };
     Diagnosis {
-        stalled: stalled && cause != Cause::Paused,
+        stalled: !matches!(cause, Cause::NotStalled | Cause::Paused),
         cause,
         height: latest,
         round: best.consensus.round,
         missing: facts.missing.iter().map(|it| (it.validator.id, it.why.clone())).collect(),
         reason,
+        problems: reports::lines(&answers),
         differences,
     }
 }
@@ -165,6 +175,9 @@ fn not_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> String {
     }
     if let Some(l1) = best.l1.as_ref().filter(|l1| !l1.up) {
         let _ = write!(text, "; but L1 does not respond: {}", trouble(l1));
+    }
+    if let Some(rejection) = reports::rejected_batch(facts.answers) {
+        let _ = write!(text, "; but {rejection}");
     }
     if let Some(unfunded) = posters::unfunded(facts.answers) {
         let waiting = best.posting.as_ref().map_or(0, |posting| posting.pending);

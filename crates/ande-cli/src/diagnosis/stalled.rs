@@ -8,7 +8,7 @@ use super::{
     facts::Facts,
     format::{named, time, trouble},
     missing::Missing,
-    posters,
+    posters, reports,
 };
 use crate::{
     nodes::{Phase, Validator},
@@ -68,6 +68,8 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
             (Cause::Halted, "halted")
         } else if all(Cause::ExecutionClientDown) {
             (Cause::ExecutionClientDown, "execution clients down")
+        } else if all(Cause::SignerDown) {
+            (Cause::SignerDown, "votes not signed")
         } else if all(Cause::BlocksRefused) {
             (Cause::BlocksRefused, "blocks rejected")
         } else {
@@ -102,12 +104,12 @@ pub(super) fn why_stalled(facts: &Facts<'_>, latest: u64, age_ms: u64) -> (Cause
     if let Some(skew) = facts.clock_skew() {
         return (Cause::ClockSkew, format!("clocks differ: {at}; {skew}; {}", facts.timer()));
     }
+    if let Some(head) = reports::unknown_head(facts.answers) {
+        return head;
+    }
     let mut reason = format!("unknown: {at}; a quorum responds; {}", facts.timer());
     if !facts.missing.is_empty() {
         let _ = write!(reason, "; but {}", facts.who());
-    }
-    for warning in &best.warnings {
-        let _ = write!(reason, "; {}", plain(warning));
     }
     (Cause::Unknown, reason)
 }
@@ -128,7 +130,7 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
         let reason = format!(
             "contract halted: {since}: era {} waits indefinitely until any account sends \
              relaunch() to {}, which for up to 14 days requires a quorum to have confirmed its \
-             presence; if forced transactions are overdue, read docs/chain-owners/halt-and-relaunch.md first",
+             presence; read docs/chain-owners/halt-and-relaunch.md first",
             l1.era, l1.consensus
         );
         return (Cause::ContractHalted, reason);
@@ -145,13 +147,10 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
         let reason = format!("L1 down: {wait}; {}", trouble(l1));
         return (Cause::SettlementDown, reason);
     }
-    // Only the nodes that tried to post know the error.
-    let posted = facts.answers.iter().filter_map(|node| node.settlement.as_ref());
-    if let Some(error) = posted.filter_map(|it| it.last_error.as_deref()).next() {
+    if let Some(rejection) = reports::rejected_batch(facts.answers) {
         let reason = format!(
             "batches rejected: {wait}, and the contract freezes the next set only when it accepts \
-             a batch: {}",
-            plain(error)
+             a batch: {rejection}"
         );
         return (Cause::BatchesRefused, reason);
     }

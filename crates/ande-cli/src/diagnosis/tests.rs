@@ -2,6 +2,7 @@ use alloy::primitives::Address;
 use serde_json::{Value, json};
 
 use super::*;
+use crate::nodes::test_support::problem;
 
 const PATIENCE: u64 = 10_000;
 
@@ -21,14 +22,14 @@ fn node(me: u8) -> Value {
         .collect();
     json!({
         "time_ms": 1_060_000, "uptime_ms": 500_000, "ready": true, "draining": false,
-        "warnings": [], "fault_tolerance": 1,
+        "fault_tolerance": 1,
         "node": { "name": format!("node-{me}"), "signer": signer(me) },
         "chain": {
             "l2_chain_id": 6174, "block_time_ms": 2_000, "heartbeat_ms": 10_000,
             "latest": 100, "safe": 90, "finalized": 80, "lag_blocks": 0,
         },
         "consensus": {
-            "phase": "deciding", "halted": null, "height": 101, "round": 2,
+            "phase": "deciding", "height": 101, "round": 2,
             "round_ms": 1_500, "proposer_wait_ms": 6_000, "proposal": false, "epoch": 1,
             "proposer": signer(2), "quorum": { "num": 2, "den": 3 }, "total_weight": 4000,
             "window": 10, "skip": 2, "rotation": { "blocks": 9, "millis": 18_000 }, "peers": 3,
@@ -41,7 +42,6 @@ fn node(me: u8) -> Value {
             "era": 0, "launched": true, "consensus": Address::repeat_byte(9),
             "last_frozen_epoch": 2, "tip": null,
         },
-        "execution_client": null,
     })
 }
 
@@ -139,7 +139,7 @@ fn a_promoted_leader_that_is_behind_is_named_instead_of_a_key() {
     assert_eq!(endpoint.as_deref(), Some("http://node-2:8545"));
     let mut leader = node(2);
     leader["consensus"]["height"] = json!(24);
-    leader["consensus"]["refusal"] = json!("it needs Prague");
+    leader["problems"] = json!([problem("block", "warning", "it needs Prague")]);
     let words = ["validator 1 (node-2) is behind at height 24", "it needs Prague"];
     expect(&[former, answered(leader)], Cause::QuorumMissing, &words);
 }
@@ -227,7 +227,7 @@ fn the_contract_takes_no_batches_or_is_halted() {
     let paused = nodes(|id, document| {
         waits(document);
         if id == 3 {
-            document["settlement"] = json!({ "last_error": "the guardian paused this" });
+            document["problems"] = json!([problem("batch", "warning", "the guardian paused this")]);
         }
     });
     expect(&paused, Cause::BatchesRefused, &["epoch 3", "accepts a batch: the guardian paused"]);
@@ -248,14 +248,14 @@ fn validators_refuse_what_is_proposed() {
         nodes(move |id, document| {
             document["consensus"]["proposal"] = json!(true);
             if id > from {
-                document["consensus"]["refusal"] = json!("state root is 1, expected 2");
+                document["problems"] = json!([problem("block", "warning", "state root is 1")]);
             }
         })
     };
     expect(
         &refuses(2),
         Cause::BlocksRefused,
-        &["validator 3 (node-3) does not vote for the block: state root is 1", "weight 2000"],
+        &["validator 3 (node-3) reports: state root is 1", "weight 2000"],
     );
     // The others are a quorum, and who proposes is there.
     expect(&refuses(3), Cause::Unknown, &["a quorum responds"]);
@@ -266,7 +266,9 @@ fn a_chain_that_operators_paused_is_not_stalled() {
     let first = |paused: u8| {
         nodes(move |id, document| {
             document["consensus"]["quorum"] = json!({ "num": 1, "den": 2 });
-            document["paused"] = json!(id <= paused);
+            if id <= paused {
+                document["problems"] = json!([problem("paused", "warning", "paused")]);
+            }
         })
     };
     expect(
@@ -274,7 +276,11 @@ fn a_chain_that_operators_paused_is_not_stalled() {
         Cause::Paused,
         &["no block after 100", "paused validator 1 (node-1), validator 2", "`ande resume`"],
     );
-    expect(&first(1), Cause::Unknown, &["a quorum responds", "but validator 1 (node-1) is paused"]);
+    expect(
+        &first(1),
+        Cause::Unknown,
+        &["a quorum responds", "but validator 1 (node-1) reports: paused"],
+    );
 }
 
 #[test]
@@ -305,13 +311,13 @@ fn engines_are_halted() {
     let all = nodes(|id, document| {
         if id > 2 {
             document["consensus"]["phase"] = json!("halted");
-            document["consensus"]["halted"] = json!("the log is damaged");
+            document["problems"] = json!([problem("engine", "down", "the log is damaged")]);
         }
     });
     expect(
         &all,
         Cause::Halted,
-        &["validator 3 (node-3) is halted: the log is damaged", "validator 4"],
+        &["validator 3 (node-3) reports: the log is damaged", "validator 4"],
     );
 }
 
@@ -319,18 +325,14 @@ fn engines_are_halted() {
 fn execution_clients_are_down() {
     let all = nodes(|id, document| {
         if id > 2 {
-            document["execution_client"] = json!({ "health": "down", "error": "refused" });
+            document["problems"] = json!([problem("execution_client", "warning", "no client")]);
         }
     });
-    expect(
-        &all,
-        Cause::ExecutionClientDown,
-        &["validator 3 (node-3) has no working execution client"],
-    );
+    expect(&all, Cause::ExecutionClientDown, &["validator 3 (node-3) reports: no client"]);
     // One down and one gone is not only the clients.
     let mut mixed = all;
     mixed[3] = silent(4);
-    expect(&mixed, Cause::QuorumMissing, &["has no working execution client", "does not respond"]);
+    expect(&mixed, Cause::QuorumMissing, &["reports: no client", "does not respond"]);
 }
 
 #[test]
@@ -345,8 +347,46 @@ fn clocks_differ() {
 
 #[test]
 fn what_is_not_known_is_said() {
-    let all = nodes(|_, document| document["warnings"] = json!(["a quorum is missing"]));
-    expect(&all, Cause::Unknown, &["a quorum responds", "a quorum is missing"]);
+    let all = nodes(|_, node| node["problems"] = json!([problem("newer", "warning", "odd\n")]));
+    expect(&all, Cause::Unknown, &["a quorum responds"]);
+    assert_eq!(diagnose(&all, PATIENCE).problems[0], "node-1 warns: odd\u{fffd} (act)");
+}
+
+#[test]
+fn a_node_that_rejects_every_transaction_fails_although_blocks_come() {
+    let rejecting = |which| {
+        nodes(move |id, node| {
+            node["blocks"][0]["timestamp_ms"] = json!(1_059_000);
+            if id == which {
+                node["problems"] = json!([problem("transactions", "degraded", "no batch")]);
+            }
+        })
+    };
+    expect(&rejecting(1), Cause::TransactionsRejected, &["node-1 reports: no batch"]);
+    // Another operator's node is named, but cannot make the command fail.
+    expect(&rejecting(3), Cause::NotStalled, &[]);
+    assert!(diagnose(&rejecting(3), PATIENCE).lines().contains("node-3 is not ready: no batch"));
+}
+
+#[test]
+fn signers_reject_the_votes() {
+    let all = nodes(|_, node| node["problems"] = json!([problem("signer", "degraded", "signed")]));
+    expect(&all, Cause::SignerDown, &["validator 1 (node-1) reports: signed"]);
+}
+
+#[test]
+fn a_follower_blames_no_validator_and_says_when_it_lacks_the_head() {
+    let mut follower = node(5);
+    for validator in follower["validators"].as_array_mut().unwrap() {
+        validator.as_object_mut().unwrap().remove("connected");
+    }
+    follower["blocks"][0]["timestamp_ms"] = json!(1_059_000);
+    assert!(diagnose(&[answered(follower.clone())], PATIENCE).missing.is_empty());
+    follower["problems"] = json!([problem("head", "down", "no source")]);
+    for block_time in [1_059_000, 1_000_000] {
+        follower["blocks"][0]["timestamp_ms"] = json!(block_time);
+        expect(&[answered(follower.clone())], Cause::HeadUnknown, &["node-5 reports: no source"]);
+    }
 }
 
 #[test]

@@ -7,10 +7,11 @@ use alloy::primitives::Address;
 use ande_forks::ForkOutlook;
 use ande_l1::LaunchProgress;
 use ande_primitives::{NodeId, QuorumFraction};
-use ande_rpc::Poster;
+use ande_rpc::{Check, Poster, Problem};
 use serde::Deserialize;
 
-/// What a node says of itself: `ande_status`, `/status`.
+/// What a node says of itself: `ande_status`, `/status`. A public listener leaves out the peers, the
+/// posting account, the remote signer and the causes of errors.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct NodeStatus {
@@ -18,8 +19,8 @@ pub(crate) struct NodeStatus {
     pub(crate) uptime_ms: u64,
     pub(crate) ready: bool,
     pub(crate) draining: bool,
-    pub(crate) paused: bool,
-    pub(crate) warnings: Vec<String>,
+    /// The results of the node's own health checks, the most severe first.
+    pub(crate) problems: Vec<Problem>,
     pub(crate) node: NodeName,
     pub(crate) fault_tolerance: Option<u64>,
     pub(crate) chain: Chain,
@@ -34,11 +35,9 @@ pub(crate) struct NodeStatus {
     pub(crate) queue: Queue,
     pub(crate) posting: Option<Posting>,
     pub(crate) poster: Option<Poster>,
-    pub(crate) settlement: Option<Posted>,
     pub(crate) forced: Option<Forced>,
     /// None where the chain is not settled.
     pub(crate) l1: Option<Settlement>,
-    pub(crate) execution_client: Option<ExecutionClient>,
     pub(crate) remote_signer: Option<RemoteSigner>,
 }
 
@@ -91,13 +90,11 @@ pub(crate) enum Phase {
 #[serde(default)]
 pub(crate) struct Consensus {
     pub(crate) phase: Phase,
-    pub(crate) halted: Option<String>,
     pub(crate) height: u64,
     pub(crate) round: u32,
     pub(crate) round_ms: Option<u64>,
     pub(crate) proposer_wait_ms: u64,
     pub(crate) proposal: bool,
-    pub(crate) refusal: Option<String>,
     pub(crate) epoch: u64,
     pub(crate) window: Option<u64>,
     pub(crate) skip: u64,
@@ -125,7 +122,8 @@ pub(crate) struct Validator {
     pub(crate) weight: u64,
     pub(crate) name: Option<String>,
     pub(crate) endpoint: Option<String>,
-    pub(crate) connected: bool,
+    /// None if the responding node only follows the chain.
+    pub(crate) connected: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -147,13 +145,6 @@ pub(crate) struct Posting {
     pub(crate) pending: u64,
     pub(crate) posted: u64,
     pub(crate) confirmed: u64,
-}
-
-/// How the next batch fares.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct Posted {
-    pub(crate) last_error: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -194,19 +185,16 @@ pub(crate) struct Tip {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct ExecutionClient {
-    pub(crate) health: String,
-    pub(crate) error: Option<String>,
-}
-
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(default)]
 pub(crate) struct RemoteSigner {
     pub(crate) role: String,
     pub(crate) error: Option<String>,
 }
 
 impl NodeStatus {
+    pub(crate) fn problem(&self, check: Check) -> Option<&Problem> {
+        self.problems.iter().find(|problem| problem.check == check)
+    }
+
     /// Whether the node's remote signer serves it, or the node has none.
     pub(crate) fn is_active(&self) -> bool {
         self.remote_signer.as_ref().is_none_or(|signer| signer.role == "active")
@@ -227,8 +215,13 @@ impl NodeStatus {
     pub(crate) fn with_peers_by_key(mut self) -> Self {
         for validator in self.validators.iter_mut().flatten() {
             if let Some(peer) = self.peers.iter().find(|peer| peer.signer == validator.signer) {
-                *validator =
-                    Validator { id: validator.id, weight: validator.weight, ..peer.clone() };
+                let Validator { id, weight, connected, .. } = *validator;
+                *validator = Validator {
+                    id,
+                    weight,
+                    connected: connected.and(peer.connected),
+                    ..peer.clone()
+                };
             }
         }
         self

@@ -3,12 +3,13 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::Address;
+use ande_rpc::Check;
 use eyre::Result;
 
 use super::{Asked, NodeStatus, Validator, registered::Registered};
 use crate::{
-    diagnosis::{CLOCK_SKEW_MS, silent, time},
-    output::{plain, printable},
+    diagnosis::{CLOCK_SKEW_MS, silent, time, what},
+    output::printable,
 };
 
 /// Time that nodes get to catch up before a check fails.
@@ -67,7 +68,7 @@ impl<'a> Fitness<'a> {
         let mut answers = peers.iter().filter_map(|asked| asked.answer.as_ref().ok());
         match answers.find(|node| node.node.signer == Some(validator.signer)) {
             Some(node) => self.identity(node, validator.signer).or_else(|| self.health(node, role)),
-            None => (!validator.connected).then(|| "is not connected".to_owned()),
+            None => (validator.connected != Some(true)).then(|| "is not connected".to_owned()),
         }
     }
 
@@ -102,14 +103,18 @@ impl<'a> Fitness<'a> {
         if skew > CLOCK_SKEW_MS {
             return Some(format!("has a clock that differs by {}", time(skew)));
         }
-        // A draining node reports that it is not ready, but still votes.
-        if node.draining {
-            return (role == Role::Leader).then(|| "is draining".to_owned());
+        if node.draining && role == Role::Leader {
+            return Some("is draining".to_owned());
         }
-        (!node.ready).then(|| {
-            let warnings = node.warnings.iter().map(|warning| format!(": {}", plain(warning)));
-            format!("is not ready{}", warnings.collect::<String>())
-        })
+        // A draining node still votes. The other three problems come from the rest of the chain,
+        // and the command may be their remedy.
+        let harmless = [Check::Draining, Check::Head, Check::Quorum, Check::Transactions];
+        let mut faults = node.problems.iter().filter(|problem| problem.is_fault());
+        match faults.find(|problem| !harmless.contains(&problem.check)) {
+            Some(problem) => Some(format!("is not ready: {}", what(problem))),
+            None => (!node.ready && !node.draining && node.problems.is_empty())
+                .then(|| "is not ready".to_owned()),
+        }
     }
 }
 
@@ -137,22 +142,25 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::nodes::test_support::{signer, status};
+    use crate::nodes::test_support::{problem, signer, status};
 
     #[test]
     fn each_obstacle_is_named() {
         let own = status(1, json!({}));
         let stop = |time| json!({ "forks": { "stop": { "time": time, "reason": "no Prague" } } });
+        let reports = |check, severity| json!({ "ready": severity == "warning", "problems": [problem(check, severity, "why")] });
         let genesis = alloy::primitives::B256::repeat_byte(2);
         for (change, role, expected) in [
             (json!({}), Role::Leader, None),
             (json!({ "chain": { "latest": 99 } }), Role::Voter, Some("at block 99 of 100")),
             (json!({ "chain": { "genesis_hash": genesis } }), Role::Voter, Some("different chain")),
             (json!({ "node": { "signer": signer(9) } }), Role::Voter, Some("with the key")),
-            (json!({ "paused": true }), Role::Voter, Some("is paused")),
-            (json!({ "consensus": { "halted": "WAL" } }), Role::Voter, Some("is halted: WAL")),
-            (json!({ "execution_client": { "health": "down" } }), Role::Voter, Some("execution")),
-            (json!({ "ready": false, "warnings": ["db"] }), Role::Voter, Some("not ready: db")),
+            (reports("paused", "warning"), Role::Voter, Some("reports: why")),
+            (reports("signer", "degraded"), Role::Voter, Some("reports: why")),
+            (reports("execution_client", "warning"), Role::Voter, Some("reports: why")),
+            (reports("db", "down"), Role::Voter, Some("not ready: why")),
+            (reports("transactions", "degraded"), Role::Leader, None),
+            (json!({ "ready": false }), Role::Voter, Some("not ready")),
             (json!({ "time_ms": 1_060_000 }), Role::Voter, Some("differs by 60 s")),
             (json!({ "validators": [{ "signer": signer(9) }] }), Role::Voter, Some("[[cluster]]")),
             (json!({ "ready": false, "draining": true }), Role::Newcomer, None),

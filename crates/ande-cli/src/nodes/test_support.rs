@@ -37,6 +37,11 @@ pub(crate) fn asked(id: u8, change: Value) -> Asked {
     }
 }
 
+/// An entry of `problems`.
+pub(crate) fn problem(check: &str, severity: &str, what: &str) -> Value {
+    json!({ "check": check, "severity": severity, "what": what, "remedy": "act" })
+}
+
 fn merge(document: &mut Value, change: Value) {
     match change {
         Value::Object(fields) => {

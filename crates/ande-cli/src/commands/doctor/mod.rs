@@ -101,7 +101,7 @@ impl DoctorArgs {
         if let Some(status) = &status {
             forks::forks(status, findings);
             fees::fund(&direct, config, findings).await;
-            readiness::readiness(&direct, config, findings).await;
+            readiness::readiness(status, findings);
         } else {
             data::silent_node(config, findings);
         }

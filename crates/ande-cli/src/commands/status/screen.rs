@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use ande_forks::{ChangeList, Upgrade};
 
 use crate::{
-    diagnosis::{Diagnosis, named, time},
+    diagnosis::{Diagnosis, named, time, trouble},
     nodes::{Asked, NodeStatus, Phase, Settlement},
     output::{plain, printable, table},
 };
@@ -76,7 +76,7 @@ fn settlement(best: &NodeStatus, l1: &Settlement) -> String {
     let mut text = String::new();
     let read = match (l1.up, l1.age_ms) {
         (true, Some(age)) => format!("read {} ago", time(age)),
-        _ => format!("does not respond: {}", plain(l1.error.as_deref().unwrap_or("not read yet"))),
+        _ => format!("does not respond: {}", trouble(l1)),
     };
     let _ = writeln!(text, "L1 block {}, final {}, {read}", l1.latest, l1.final_block);
     let posting = best.posting.clone().unwrap_or_default();
@@ -151,9 +151,6 @@ fn state(node: &NodeStatus) -> String {
         text.push_str(", draining");
     } else if !node.ready {
         text.push_str(", not ready");
-    }
-    for warning in &node.warnings {
-        let _ = write!(text, "; {}", plain(warning));
     }
     text
 }
