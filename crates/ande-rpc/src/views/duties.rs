@@ -20,8 +20,12 @@ pub(super) fn voting(
 ) {
     let services = &context.services;
     signer(context, view, problems);
-    let is_voting = matches!(view.phase, EnginePhase::Idle | EnginePhase::Deciding);
-    if let Some(set) = set.filter(|_| view.is_validator && is_voting) {
+    let runs_consensus = matches!(view.phase, EnginePhase::Idle | EnginePhase::Deciding);
+    if runs_consensus && !view.is_validator && view.peers.is_empty() {
+        let what = "this node is connected to no validator, and so gets no blocks";
+        problems.add(Check::Quorum, what, "see docs/runbooks/AndeNodeIsolated.md");
+    }
+    if let Some(set) = set.filter(|_| runs_consensus && view.is_validator) {
         let weight = context.weight_with(set, |node| view.peers.contains(node));
         let (quorum, total) = (set.quorum, set.committee.total_weight());
         if !quorum.is_reached(weight, total) {

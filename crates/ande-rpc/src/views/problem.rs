@@ -20,7 +20,7 @@ pub enum Check {
     Clock,
     /// The node is about to stop, or an operator took it out of the load balancer.
     Draining,
-    /// The validator is not connected to a quorum.
+    /// The validator is not connected to a quorum, or without a seat to any peer.
     Quorum,
     /// The signer or slashing protection does not sign the validator's votes.
     Signer,

@@ -80,13 +80,14 @@ async fn a_validator_that_cannot_vote_is_not_ready_and_still_serves_reads() {
         (View { rejected_vote: why(), ..healthy.clone() }, "signer", "height 7 is signed"),
         (View { abstention: why(), ..healthy.clone() }, "signer", "height 7 is signed"),
         (View { peers: Vec::new(), ..healthy.clone() }, "quorum", "weight 10 of 40"),
+        (View { is_validator: false, peers: Vec::new(), ..healthy.clone() }, "quorum", "no blocks"),
     ] {
         node.view.send_replace(view);
         let (readyz, lbz, reason) = verdict(&node).await;
         assert_eq!((readyz, lbz), (503, 200), "{reason}");
         assert!(reason.starts_with(check) && reason.contains(words), "{reason}");
     }
-    let unseated = View { is_validator: false, rejected_vote: why(), peers: Vec::new(), ..healthy };
+    let unseated = View { is_validator: false, rejected_vote: why(), ..healthy };
     node.view.send_replace(unseated);
     assert_eq!(verdict(&node).await.0, 200);
 }
