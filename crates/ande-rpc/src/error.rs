@@ -18,9 +18,6 @@ pub enum RpcError {
     /// The transaction was rejected.
     #[error("{0}")]
     Rejected(String),
-    /// A condition of `eth_sendRawTransactionConditional` does not hold.
-    #[error("transaction rejected: {0}")]
-    ConditionFailed(String),
     /// The call is well-formed but failed: unknown block, failed execution.
     #[error("{0}")]
     Failed(String),
@@ -72,7 +69,6 @@ impl RpcError {
         match self {
             Self::InvalidParams(_) => error_codes::INVALID_PARAMS,
             Self::Rejected(_) | Self::Failed(_) => error_codes::FAILED,
-            Self::ConditionFailed(_) => error_codes::CONDITION_FAILED,
             Self::Reverted { .. } => error_codes::REVERTED,
             Self::Simulation { code, .. } => *code,
             Self::NotYetIncluded { .. } => error_codes::NOT_YET_INCLUDED,

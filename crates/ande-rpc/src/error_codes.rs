@@ -28,7 +28,6 @@ pub(crate) const NOT_YET_INCLUDED: i32 = 4;
 pub(crate) const PRUNED: i32 = 4444;
 pub(crate) const FAILED: i32 = -32000;
 pub(crate) const UNAVAILABLE: i32 = -32002;
-pub(crate) const CONDITION_FAILED: i32 = -32003;
 pub(crate) const LIMIT_EXCEEDED: i32 = -32005;
 pub(crate) const NOT_SERVED: i32 = error::METHOD_NOT_FOUND_CODE;
 pub(crate) const INVALID_PARAMS: i32 = error::INVALID_PARAMS_CODE;
@@ -65,11 +64,6 @@ pub const ERROR_CODES: &[ErrorCode] = &[
         "temporarily unavailable: the node is at capacity or shutting down, the call timed out, or \
          the validator's key cannot sign an acceptance",
         "later, or on another node",
-    ),
-    code(
-        CONDITION_FAILED,
-        "`transaction rejected`: a condition of `eth_sendRawTransactionConditional` does not hold",
-        "when the condition holds",
     ),
     code(
         LIMIT_EXCEEDED,

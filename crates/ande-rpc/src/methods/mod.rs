@@ -6,7 +6,6 @@ mod ande;
 mod args;
 mod bridge;
 mod capabilities;
-mod conditional;
 mod debug;
 mod eth;
 mod execution;
@@ -50,8 +49,6 @@ pub(crate) const UNSUBSCRIBE: &str = "eth_unsubscribe";
 pub(crate) const FILTER_CHANGES: &str = "eth_getFilterChanges";
 /// Takes a transaction.
 pub(crate) const SEND: &str = "eth_sendRawTransaction";
-/// Takes a transaction if conditions hold.
-pub(crate) const CONDITIONAL: &str = "eth_sendRawTransactionConditional";
 /// Answers only when a block came.
 pub(crate) const WAITING: &str = "eth_sendRawTransactionSync";
 
@@ -182,7 +179,6 @@ impl Table {
         self.add("eth_getLogs", 1, logs::get_logs)?;
         self.add("eth_newFilter", 1, filters::new_filter)?;
         self.add("eth_getFilterLogs", 1, filters::get_filter_logs)?;
-        self.add(CONDITIONAL, 2, conditional::send)?;
         self.add(WAITING, 2, submit::send_raw_transaction_sync)
     }
 

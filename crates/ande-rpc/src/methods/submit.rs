@@ -22,7 +22,7 @@ pub(crate) async fn send_raw_transaction(
 }
 
 /// Checks the size, submits and counts.
-pub(super) async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
+async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
     // The pool says the same; this spares it the copy.
     if raw.len() > MAX_TRANSACTION_BYTES {
         context.services.metrics.tx_rejected.inc();

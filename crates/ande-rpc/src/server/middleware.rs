@@ -17,7 +17,7 @@ use crate::{
     Namespace, RpcLimits,
     context::Context,
     error_codes,
-    methods::{CONDITIONAL, SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
+    methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 
 /// geth's message for a subscription over HTTP.
@@ -28,7 +28,7 @@ pub(crate) const NO_ROOM: &str = "too many large responses are waiting for their
 pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 
 /// The methods that submit transactions.
-const WRITES: [&str; 3] = [SEND, CONDITIONAL, WAITING];
+const WRITES: [&str; 2] = [SEND, WAITING];
 /// Message for a transaction sent to a read-only node. IPPAN-L2's followers use the same text.
 const READS_ONLY: &str = "not leader - reads only";
 

@@ -1,4 +1,4 @@
-//! What wallets and bundlers rely on: estimates, overrides, filled and conditional transactions.
+//! What wallets and bundlers rely on: estimates, overrides and filled transactions.
 
 use alloy_primitives::{Address, B256, U256, keccak256};
 use serde_json::{Value, json};
@@ -86,35 +86,22 @@ async fn a_filled_transaction_has_the_nodes_nonce_fees_and_estimate() {
 }
 
 #[tokio::test]
-async fn a_conditional_transaction_is_accepted_only_if_its_conditions_hold() {
+async fn a_conditional_transaction_is_rejected_because_no_proposer_would_check_it() {
+    let node = Node::start_evm().await;
+    let params = json!([log(11, 1, 1), { "blockNumberMax": "0x8" }]);
+    let response = node.call("eth_sendRawTransactionConditional", params).await;
+    assert_eq!(response.unwrap_err()["code"], -32601);
+    assert!(node.pool.order.lock().unwrap().is_empty());
+}
+
+#[tokio::test]
+async fn one_call_reads_several_storage_slots() {
     let mut node = Node::start_evm().await;
     node.block(vec![log(11, 0, 1)]).await;
-    let (raw, logger) = (log(12, 0, 2), LOGGER.to_string());
-    let send = async |conditions: Value| {
-        node.call("eth_sendRawTransactionConditional", json!([raw, conditions])).await
-    };
-    for conditions in [
-        json!({ "blockNumberMax": "0x1" }),
-        json!({ "blockNumberMin": "0x3" }),
-        json!({ "timestampMax": "0x1" }),
-        json!({ "timestampMin": "0xffffffffff" }),
-        json!({ "knownAccounts": { &logger: word(1) } }),
-        json!({ "knownAccounts": { &logger: { word(0).to_string(): word(1) } } }),
-    ] {
-        assert_eq!(send(conditions.clone()).await.unwrap_err()["code"], -32003, "{conditions}");
-    }
-    let hash = json!(keccak256(&raw));
-    assert_eq!(node.call("eth_getTransactionByHash", json!([hash])).await.unwrap(), Value::Null);
+    let logger = LOGGER.to_string();
     let values =
         node.call("eth_getStorageValues", json!([{ &logger: ["0x0", "0x1"] }])).await.unwrap();
     assert_eq!(values, json!({ logger.to_lowercase(): [B256::repeat_byte(1), B256::ZERO] }));
-    let root =
-        node.call("eth_getProof", json!([LOGGER, [], "latest"])).await.unwrap()["storageHash"]
-            .take();
-    for known in [root, json!({ word(0).to_string(): B256::repeat_byte(1) })] {
-        let conditions = json!({ "blockNumberMin": "0x2", "blockNumberMax": "0x2", "knownAccounts": { &logger: known } });
-        assert_eq!(send(conditions).await.unwrap(), hash);
-    }
 }
 
 #[tokio::test]
