@@ -24,7 +24,8 @@ pub struct RawRpc {
     /// Listen address for JSON-RPC over WebSocket.
     pub ws_listen: String,
     /// Namespaces that the public listeners serve. Choose from `eth`, `net`, `web3`, `ande`,
-    /// `txpool`, `debug`, `trace` and `ots`. The ops listener serves all namespaces.
+    /// `debug`, `trace`, `ots` and `txpool`, which lets every client read the mempool. The ops
+    /// listener serves all namespaces.
     pub namespaces: Vec<String>,
     /// Whether clients may watch transactions enter the mempool (`newPendingTransactions`).
     pub pending_transactions: bool,
@@ -133,7 +134,7 @@ impl Default for RawRpc {
         Self {
             listen: "127.0.0.1:8545".into(),
             ws_listen: "127.0.0.1:8546".into(),
-            namespaces: ["eth", "net", "web3", "ande", "txpool"].map(Into::into).to_vec(),
+            namespaces: RpcApis::default().public.iter().map(ToString::to_string).collect(),
             pending_transactions: false,
             read_only: false,
             serve_status: false,

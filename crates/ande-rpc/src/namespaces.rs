@@ -13,7 +13,7 @@ pub enum Namespace {
     Web3,
     /// ANDE's extensions: certificates, validator sets, batches and the bridge.
     Ande,
-    /// Content of the mempool.
+    /// Content of the mempool. Whoever can read it can front-run its transactions.
     Txpool,
     /// Traces and raw data. Expensive: a single call may run a whole block again.
     Debug,
@@ -103,14 +103,7 @@ pub struct RpcApis {
 impl Default for RpcApis {
     fn default() -> Self {
         Self {
-            public: [
-                Namespace::Eth,
-                Namespace::Net,
-                Namespace::Web3,
-                Namespace::Ande,
-                Namespace::Txpool,
-            ]
-            .into(),
+            public: [Namespace::Eth, Namespace::Net, Namespace::Web3, Namespace::Ande].into(),
             ops: Namespace::ALL.into(),
             pending_transactions: false,
             read_only: false,

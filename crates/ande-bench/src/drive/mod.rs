@@ -167,8 +167,7 @@ async fn whereabouts(plan: &Drive, signed: &SignedTransaction) -> Result<String>
             Some(found) => format!("is in block {}", found["blockNumber"]),
         };
         let next: Value = rpc.call("eth_getTransactionCount", json!([sender, "latest"])).await?;
-        let pool: Value = rpc.call("txpool_status", json!([])).await?;
-        write!(text, "\n{address}: {seen}; next nonce {next}, pool {pool}")?;
+        write!(text, "\n{address}: {seen}; next nonce {next}")?;
     }
     Ok(text)
 }

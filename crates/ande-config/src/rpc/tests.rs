@@ -115,3 +115,9 @@ fn a_portal_directory_without_a_page_is_a_warning() {
     std::fs::write(base.path().join("portal/index.html"), "").unwrap();
     assert!(warnings().is_empty());
 }
+
+#[test]
+fn the_mempool_is_private_by_default() {
+    let apis = checked(None, |checker| checker.rpc(&RawRpc::default(), 0).apis).unwrap();
+    assert!(!apis.public.contains(&Namespace::Txpool) && !apis.pending_transactions, "{apis:?}");
+}

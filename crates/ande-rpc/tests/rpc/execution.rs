@@ -459,9 +459,9 @@ async fn the_pool_is_shown_as_geth_shows_it() {
     for raw in [transfer(11, 0), legacy(12, 100)] {
         node.call("eth_sendRawTransaction", json!([raw])).await.unwrap();
     }
-    assert_eq!(node.call("txpool_status", json!([])).await.unwrap()["pending"], "0x2");
+    assert_eq!(node.call_ops("txpool_status", json!([])).await.unwrap()["pending"], "0x2");
     let (first, second) = (wallet(11).address(), wallet(12).address());
-    let content = node.call("txpool_content", json!([])).await.unwrap();
+    let content = node.call_ops("txpool_content", json!([])).await.unwrap();
     assert_eq!(
         content["pending"][first.to_string()]["0"]["hash"],
         json!(keccak256(transfer(11, 0)))
@@ -470,10 +470,10 @@ async fn the_pool_is_shown_as_geth_shows_it() {
     assert_eq!(content["queued"][second.to_string()]["100"]["blockHash"], Value::Null);
     let parsed: alloy_rpc_types_txpool::TxpoolContent = serde_json::from_value(content).unwrap();
     assert_eq!((parsed.pending.len(), parsed.queued.len()), (1, 1));
-    let from = node.call("txpool_contentFrom", json!([second])).await.unwrap();
+    let from = node.call_ops("txpool_contentFrom", json!([second])).await.unwrap();
     assert_eq!(from["pending"], json!({}));
     assert_eq!(from["queued"]["100"]["nonce"], "0x64");
-    let inspect = node.call("txpool_inspect", json!([])).await.unwrap();
+    let inspect = node.call_ops("txpool_inspect", json!([])).await.unwrap();
     let line = inspect["pending"][first.to_string()]["0"].as_str().unwrap();
     assert!(line.ends_with("0 wei + 21000 gas × 1000 wei"), "{line}");
 }

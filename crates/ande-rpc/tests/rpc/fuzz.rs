@@ -205,7 +205,8 @@ async fn random_parameters_are_answered() {
             })
             .collect();
         let body = json!(batch).to_string();
-        let operator = ["debug_", "trace_", "ots_"].iter().any(|name| method.starts_with(name));
+        let operator =
+            ["debug_", "trace_", "txpool_", "ots_"].iter().any(|name| method.starts_with(name));
         let address = if operator { node.ops } else { node.rpc };
         let answers: Vec<Value> = node.post_to(address, body).await.json().await.unwrap();
         assert_eq!(answers.len(), BATCH as usize, "{method}");
@@ -394,7 +395,7 @@ async fn wrong_types_are_invalid_parameters() {
         ("txpool_contentFrom", json!([])),
         ("eth_chainId", json!([1])),
     ] {
-        let error = node.call(method, params.clone()).await.unwrap_err();
+        let error = node.call_ops(method, params.clone()).await.unwrap_err();
         assert_eq!(error["code"], -32602, "{method} {params}: {error}");
     }
 }

@@ -300,6 +300,6 @@ async fn a_mempool_that_no_response_can_hold_is_not_converted() {
     for nonce in 0..6 {
         node.call("eth_sendRawTransaction", json!([transfer(11, nonce)])).await.unwrap();
     }
-    let error = node.call("txpool_content", json!([])).await.unwrap_err();
+    let error = node.call_ops("txpool_content", json!([])).await.unwrap_err();
     assert!(error["message"].as_str().unwrap().contains("txpool_contentFrom"), "{error}");
 }

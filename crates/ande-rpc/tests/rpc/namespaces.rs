@@ -11,7 +11,7 @@ async fn listeners_serve_their_namespaces() {
     let modules = node.call("rpc_modules", json!([])).await.unwrap();
     assert_eq!(
         modules,
-        json!({ "ande": "1.0", "eth": "1.0", "net": "1.0", "rpc": "1.0", "txpool": "1.0", "web3": "1.0" })
+        json!({ "ande": "1.0", "eth": "1.0", "net": "1.0", "rpc": "1.0", "web3": "1.0" })
     );
     assert!(node.call_ops("rpc_modules", json!([])).await.unwrap()["debug"].is_string());
     for method in

@@ -138,7 +138,8 @@ async fn every_answer_has_the_specified_shape() {
     let mut asked = BTreeSet::new();
     for (method, params) in calls {
         asked.insert(method.to_owned());
-        let operator = ["debug_", "trace_", "admin_"].iter().any(|name| method.starts_with(name));
+        let operator =
+            ["debug_", "trace_", "txpool_", "admin_"].iter().any(|name| method.starts_with(name));
         let answer = if operator {
             node.call_ops(method, params.clone()).await
         } else {

@@ -10,7 +10,7 @@ use tokio::{
 };
 
 use crate::{
-    fixture::{Node, transfer},
+    fixture::{Node, transfer, wallet},
     http::until,
 };
 
@@ -108,6 +108,39 @@ async fn both_ports_speak_both_protocols() {
         assert_eq!(socket.answer().await[0]["result"], "0x1");
         let http = crate::fixture::get(address, "/healthz").await;
         assert_eq!(http.status(), 200);
+    }
+}
+
+#[tokio::test]
+async fn no_public_port_lists_pending_transactions() {
+    let node = Node::start_evm().await;
+    let hash = node.call("eth_sendRawTransaction", json!([transfer(11, 0)])).await.unwrap();
+    let hash = hash.as_str().unwrap();
+    let content = node.call_ops("txpool_content", json!([])).await.unwrap();
+    assert!(content.to_string().contains(hash), "{content}");
+    let sender = wallet(11).address();
+    for address in [node.rpc, node.ws] {
+        let (mut socket, _) = Socket::open(address).await;
+        for (method, params, is_served) in [
+            ("txpool_content", json!([]), false),
+            ("txpool_contentFrom", json!([sender]), false),
+            ("txpool_inspect", json!([]), false),
+            ("eth_newPendingTransactionFilter", json!([]), false),
+            ("eth_subscribe", json!(["newPendingTransactions"]), false),
+            ("ots_getTransactionBySenderAndNonce", json!([sender, 0]), false),
+            ("eth_getBlockByNumber", json!(["pending", true]), true),
+            ("eth_getTransactionByBlockNumberAndIndex", json!(["pending", "0x0"]), true),
+        ] {
+            let call = json!({"jsonrpc": "2.0", "id": 3, "method": method, "params": params});
+            for body in [call.to_string(), json!([call]).to_string()] {
+                socket.send(&body).await;
+                let over_http = node.post_to(address, body).await.text().await.unwrap();
+                for response in [socket.answer().await.to_string(), over_http] {
+                    assert!(!response.contains(hash), "{method}: {response}");
+                    assert_eq!(response.contains("\"result\""), is_served, "{method}: {response}");
+                }
+            }
+        }
     }
 }
 

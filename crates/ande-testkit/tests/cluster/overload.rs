@@ -183,7 +183,7 @@ async fn an_honest_client_is_served_while_others_flood() -> Result<()> {
             cluster.say("many senders flood");
             sent.extend(honest(rpc, &client).await?);
             for index in 0..cluster.size() {
-                let rpc = cluster.rpc(index)?;
+                let rpc = Rpc::new(cluster.node(index)?.ops_url(), LIMIT)?;
                 let held = wait_until("a node tells of its pool", LIMIT, async || {
                     let status = rpc.call::<BTreeMap<String, Hex>>("txpool_status", json!([]));
                     Ok(status.await.ok().map(|counts| counts.values().map(|count| count.0).sum()))

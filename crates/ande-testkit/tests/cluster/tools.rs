@@ -168,9 +168,8 @@ async fn with_cast(door: &Door, dir: &Path) -> Result<()> {
         words.extend(["--rpc-url", rpc]);
         ensure!(!cast(&words, dir).await?.is_empty(), "cast {words:?} printed nothing");
     }
-    // The pool of one node says nothing about the others: not through the load balancer.
     let pool = cast(&["rpc", "txpool_status", "--rpc-url", rpc], dir).await;
-    ensure!(pool.is_ok() == (door.name != LOAD_BALANCER), "{pool:?}");
+    ensure!(pool.is_err(), "the mempool is public: {pool:?}");
     // A fresh key, funded, that empties part of itself; an unprotected or poor one is refused.
     let fresh: Value = serde_json::from_str(&cast(&["wallet", "new", "--json"], dir).await?)?;
     let address = fresh[0]["address"].as_str().wrap_err("an address")?;
