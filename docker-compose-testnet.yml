@@ -33,6 +33,9 @@ x-node: &node
   image: ${ANDE_IMAGE:-ande:0.3.0}
   user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
   mem_limit: ${ANDE_NODE_MEMORY:-2g}
+  environment:
+    <<: *no-proxy
+    ANDE_RPC__TRUSTED_PROXIES: ${ANDE_SUBNET:-10.213.74}.2
   stop_grace_period: 30s
   # Docker 29 gives 1,024, fewer than a node takes connections.
   ulimits:
@@ -257,6 +260,9 @@ services:
     user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
     entrypoint: ["haproxy", "-W", "-db", "-f", "/usr/local/etc/haproxy/haproxy.cfg"]
     stop_signal: SIGUSR1
+    networks:
+      default:
+        ipv4_address: ${ANDE_SUBNET:-10.213.74}.2
     volumes:
       - ${ANDE_TESTNET_DIR:-./testnet}/haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
     secrets:
@@ -349,6 +355,14 @@ services:
       interval: 5s
       timeout: 5s
       retries: 20
+
+# The nodes trust only HAProxy's fixed address. All other containers get addresses from ip_range.
+networks:
+  default:
+    ipam:
+      config:
+        - subnet: ${ANDE_SUBNET:-10.213.74}.0/24
+          ip_range: ${ANDE_SUBNET:-10.213.74}.128/25
 
 volumes:
   settlement:

@@ -50,7 +50,7 @@ const DEPLOYMENT: [&str; 28] = [
 ];
 
 /// Variables of the compose file and Grafana.
-const TESTNET: [&str; 12] = [
+const TESTNET: [&str; 13] = [
     "ATTESTER_REPLICAS",
     "BIND",
     "DASHBOARDS",
@@ -60,6 +60,7 @@ const TESTNET: [&str; 12] = [
     "IMAGE",
     "NODE_MEMORY",
     "PROMETHEUS_URL",
+    "SUBNET",
     "TESTNET_DIR",
     "TLS_FILE",
     "UID",

@@ -6,7 +6,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ande_rpc::{IpNet, Namespace, PORTAL_INDEX, RpcApis, RpcLimits, private_networks};
+use ande_rpc::{IpNet, Namespace, PORTAL_INDEX, RpcApis, RpcLimits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -44,8 +44,8 @@ pub struct RawRpc {
     /// `connections` is reserved for addresses with fewer than 16 connections.
     pub connections_per_address: usize,
     /// Addresses or CIDR networks of load balancers, which are exempt from the limits per address.
-    /// The node charges their requests to the client in the `X-Forwarded-For` header when it
-    /// applies `request_bytes` and `unsent_bytes`.
+    /// The node charges their requests to the last address in the `X-Forwarded-For` header when it
+    /// applies `request_bytes` and `unsent_bytes`. List only proxies that append to this header.
     pub trusted_proxies: Vec<String>,
     /// Maximum size of a request body, in bytes.
     pub body_bytes: u32,
@@ -141,7 +141,7 @@ impl Default for RawRpc {
             portal_dir: None,
             connections: limits.connections,
             connections_per_address: limits.connections_per_address,
-            trusted_proxies: private_networks().iter().map(ToString::to_string).collect(),
+            trusted_proxies: ["127.0.0.0/8", "::1/128"].map(Into::into).to_vec(),
             body_bytes: limits.body_bytes,
             request_bytes: limits.request_bytes,
             answer_bytes: limits.answer_bytes,

@@ -41,34 +41,33 @@ impl Addresses {
     /// The usage of an address; none for a trusted proxy, which has no limits.
     pub(crate) fn usage(&self, address: IpAddr) -> Option<Arc<Usage>> {
         // A dual-stack listener reports IPv4 clients as mapped IPv6 addresses.
-        let address = match address.to_canonical() {
-            address if self.is_trusted(address) => return None,
-            address => ande_clock::network_of(address),
-        };
+        let address = address.to_canonical();
+        let is_trusted = self.trusted_proxies.iter().any(|network| network.contains(&address));
+        (!is_trusted).then(|| self.client_usage(address))
+    }
+
+    fn client_usage(&self, address: IpAddr) -> Arc<Usage> {
+        let address = ande_clock::network_of(address);
         let mut table = self.table.lock();
         let entry = table.entry(address).or_default();
-        entry.upgrade().or_else(|| {
+        entry.upgrade().unwrap_or_else(|| {
             let (connections, request_bytes, response_bytes) = Default::default();
             let table = self.table.clone();
             let usage =
                 Arc::new(Usage { connections, request_bytes, response_bytes, address, table });
             *entry = Arc::downgrade(&usage);
-            Some(usage)
+            usage
         })
     }
 
-    /// The usage of the client that a trusted proxy names: the last address that is not a trusted
-    /// proxy. The client itself may have written the addresses before it.
+    /// The usage of the client that a trusted proxy names: the last address in the header. The
+    /// client may have written the earlier ones. The last address has limits even if it is in a
+    /// trusted network, because a cloud load balancer gives all its clients such an address.
     pub(crate) fn forwarded_usage(&self, headers: &HeaderMap) -> Option<Arc<Usage>> {
-        let values = headers.get_all(FORWARDED_FOR).iter().rev();
-        let entries = values.flat_map(|value| value.as_bytes().rsplit(|byte| *byte == b','));
-        entries
-            .map_while(|entry| str::from_utf8(entry).ok()?.trim().parse().ok())
-            .find_map(|address| self.usage(address))
-    }
-
-    fn is_trusted(&self, address: IpAddr) -> bool {
-        self.trusted_proxies.iter().any(|network| network.contains(&address))
+        let value = headers.get_all(FORWARDED_FOR).iter().next_back()?;
+        let entry = value.as_bytes().rsplit(|byte| *byte == b',').next()?;
+        let address: IpAddr = str::from_utf8(entry).ok()?.trim().parse().ok()?;
+        Some(self.client_usage(address.to_canonical()))
     }
 }
 
@@ -85,19 +84,21 @@ impl Drop for Usage {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::private_networks;
+
+    fn addresses() -> Addresses {
+        Addresses::new(["10.0.0.0/8", "fc00::/7"].map(|it| it.parse().unwrap()).into())
+    }
 
     #[test]
     fn an_ipv6_network_is_one_address_and_trusted_proxies_are_none() {
-        let addresses = Addresses::new(private_networks());
+        let addresses = addresses();
         let usage = |address: &str| addresses.usage(address.parse().unwrap());
         let is_same = |one, other| Arc::ptr_eq(&usage(one).unwrap(), &usage(other).unwrap());
         assert!(is_same("2001:db8:0:1::1", "2001:db8:0:1:ffff::2"));
         assert!(!is_same("2001:db8:0:1::1", "2001:db8:0:2::1"));
         assert!(is_same("192.0.2.1", "::ffff:192.0.2.1"));
         assert!(!is_same("::ffff:192.0.2.1", "::ffff:192.0.2.2"));
-        for proxy in ["127.0.0.1", "10.1.1.1", "::ffff:172.18.0.5", "192.168.1.1", "::1", "fd00::1"]
-        {
+        for proxy in ["10.1.1.1", "::ffff:10.1.1.1", "fd00::1"] {
             assert!(usage(proxy).is_none(), "{proxy}");
         }
         assert!(addresses.table.lock().is_empty(), "unused addresses are forgotten");
@@ -105,7 +106,7 @@ mod tests {
 
     #[test]
     fn a_client_cannot_choose_its_forwarded_address() {
-        let addresses = Addresses::new(private_networks());
+        let addresses = addresses();
         let client_of = |values: &[&'static str]| {
             let mut headers = HeaderMap::new();
             for value in values {
@@ -117,10 +118,11 @@ mod tests {
             &["192.0.2.7"][..],
             &["198.51.100.1, 192.0.2.7"],
             &["junk", "198.51.100.1", "192.0.2.7"],
-            &["192.0.2.7, 10.0.0.2"],
         ] {
             assert_eq!(client_of(values).as_deref(), Some("192.0.2.7"), "{values:?}");
         }
+        let behind_cloud_balancer = client_of(&["198.51.100.1", "10.0.0.2"]);
+        assert_eq!(behind_cloud_balancer.as_deref(), Some("10.0.0.2"));
         assert_eq!(client_of(&[]), None);
         assert_eq!(client_of(&["198.51.100.1, unknown"]), None);
     }

@@ -33,7 +33,7 @@ pub use budget::{Admitted, AnswerBudget, Room, Unsent};
 pub use client::Client;
 pub use hangup::Hangup;
 pub use ipnet::IpNet;
-pub use limits::{Limits, Shed, private_networks};
+pub use limits::{Limits, Shed};
 pub use request_body::Unread;
 pub use request_budget::Reservation;
 pub use server::{Answer, Server};

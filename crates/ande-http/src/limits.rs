@@ -44,15 +44,6 @@ impl Default for Limits {
     }
 }
 
-/// The loopback and private networks of IPv4 and IPv6, where load balancers usually are.
-#[must_use]
-pub fn private_networks() -> Vec<IpNet> {
-    ["127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "::1/128", "fc00::/7"]
-        .iter()
-        .flat_map(|network| network.parse())
-        .collect()
-}
-
 /// Why a server rejected a request or closed a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shed {

@@ -140,10 +140,10 @@ impl Slots {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Limits, private_networks};
+    use crate::Limits;
 
     fn capacity(connections: usize, connections_per_address: usize) -> Arc<Capacity> {
-        let trusted_proxies = private_networks();
+        let trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()];
         let limits = Limits::default();
         Capacity::of(Limits { connections, connections_per_address, trusted_proxies, ..limits })
     }

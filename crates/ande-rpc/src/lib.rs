@@ -51,7 +51,7 @@ mod server;
 mod services;
 mod views;
 
-pub use ande_http::{IpNet, private_networks};
+pub use ande_http::IpNet;
 pub use attestation::{AttestationSource, Unattested};
 pub use draining::Draining;
 pub use error_codes::{ERROR_CODES, ErrorCode};

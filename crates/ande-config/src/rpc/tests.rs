@@ -91,11 +91,12 @@ fn senseless_limits_are_refused_with_advice() {
 }
 
 #[test]
-fn trusted_proxies_are_addresses_or_networks_and_private_by_default() {
+fn trusted_proxies_are_addresses_or_networks_and_only_loopback_by_default() {
     let proxies = |text| {
         checked(None, |checker| checker.rpc(&toml::from_str(text).unwrap(), 0).trusted_proxies)
     };
-    assert_eq!(proxies(""), Ok(private_networks()));
+    let loopback = ["127.0.0.0/8", "::1/128"].map(|it| it.parse().unwrap());
+    assert_eq!(proxies(""), Ok(loopback.into()));
     let expected = ["192.0.2.1/32", "2001:db8::/32"].map(|it| it.parse().unwrap());
     assert_eq!(proxies("trusted_proxies = ['192.0.2.1', '2001:db8::/32']"), Ok(expected.into()));
 }

@@ -33,8 +33,7 @@ use ande_primitives::{
     Skip, ValidatorKey,
 };
 use ande_rpc::{
-    Draining, IpNet, NodeInfo, RpcApis, RpcLimits, RpcServices, private_networks, serve_ops,
-    serve_public,
+    Draining, IpNet, NodeInfo, RpcApis, RpcLimits, RpcServices, serve_ops, serve_public,
 };
 use ande_store::{ChainIdentity, Store};
 use ande_telemetry::Metrics;
@@ -407,7 +406,8 @@ impl Node {
 
     async fn assemble(limits: RpcLimits, apis: RpcApis, executes: Option<StateOptions>) -> Self {
         let executes = executes.map(|state| (evm_genesis(), state));
-        Self::assemble_on(limits, apis, executes, private_networks(), Handle::current()).await
+        let proxies = vec!["127.0.0.0/8".parse().unwrap()];
+        Self::assemble_on(limits, apis, executes, proxies, Handle::current()).await
     }
 
     pub(crate) async fn assemble_on(
