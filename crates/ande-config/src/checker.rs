@@ -7,7 +7,7 @@ use std::{
 };
 
 use alloy_primitives::Address;
-use ande_keys::address_shown;
+use ande_keys::{address_shown, without_keys};
 use url::Url;
 
 /// All problems found in a configuration, one message each.
@@ -40,9 +40,11 @@ impl Checker {
         Self { problems: Vec::new(), remarks: Vec::new(), base: base.into(), memory }
     }
 
-    /// Returns `checked`, or the recorded problems if there are any.
+    /// Returns `checked`, or the recorded problems if there are any. Problems quote rejected values,
+    /// so everything that could be a key is redacted.
     pub(crate) fn finish<T>(self, checked: T) -> Result<T, ConfigProblems> {
-        if self.problems.is_empty() { Ok(checked) } else { Err(ConfigProblems(self.problems)) }
+        let problems: Vec<_> = self.problems.iter().map(|text| without_keys(text)).collect();
+        if problems.is_empty() { Ok(checked) } else { Err(ConfigProblems(problems)) }
     }
 
     pub(crate) fn problem(&mut self, text: String) {

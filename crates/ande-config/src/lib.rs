@@ -119,7 +119,7 @@ pub enum ConfigError {
     /// A layer does not parse or has an unknown key.
     #[error(
         "configuration: {}{}",
-        .0.to_string().replace("key \"default.", "key \""),
+        ande_keys::toml_error(.0).replace("key \"default.", "key \""),
         migration_hints::key_hint(.0)
     )]
     Parse(Box<figment::Error>),

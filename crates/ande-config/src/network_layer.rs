@@ -42,6 +42,7 @@ pub(super) fn apply(mut layers: Figment, file: &Path) -> Result<Figment, ConfigP
                 Origin::Environment => "the environment".to_owned(),
                 _ => file.display().to_string(),
             };
+            let own = ande_keys::without_keys(&own.to_string());
             let theirs = if value.is_null() { "not set".to_owned() } else { value.to_string() };
             problems.push(format!(
                 "{key} is {own} in {place}, but {theirs} in the network file {}: remove it from \

@@ -148,3 +148,42 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
     let (code, _, err) = ande(&["schedule"], &[("CONSENSUS_RPC_URL", "")]);
     assert!(code == 1 && err.contains("no L1 endpoint"), "{err}");
 }
+
+#[test]
+fn errors_about_rejected_input_show_no_secrets() {
+    const PIN: &str = "83920174";
+    let key = PIN.repeat(8);
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("any.toml");
+    let path = file.to_str().unwrap();
+    let check = ["config", "check", "--config", path];
+    let plan = ["network", "plan", "--file", path];
+    let local = [("CONSENSUS_RPC_URL", "http://127.0.0.1:1")];
+    let expect = |words: &[&str], env: &[(&str, &str)], cause: &str| {
+        let (code, out, err) = ande(words, env);
+        let said = out + &err;
+        assert!(code != 0 && said.contains(cause) && !said.contains(PIN), "{words:?}: {said}");
+    };
+    for (text, cause) in [
+        (format!("\npin = \"{PIN}"), "line 2"),
+        (format!("[celestia]\ntoken = {PIN}"), "celestia.token"),
+        (format!("[l1]\nrpc_urls = \"http://me:{PIN}@127.0.0.1:1\""), "l1.rpc_urls"),
+        (format!("mode = \"{PIN}\""), "contract"),
+        (format!("[consensus]\nfee_recipient = \"0x{key}\""), "consensus.fee_recipient"),
+        (format!("[l1]\nconsensus = \"0x{key}\""), "l1.consensus"),
+    ] {
+        std::fs::write(&file, text).unwrap();
+        expect(&check, &[], cause);
+        expect(&["doctor", "--config", path], &[], cause);
+    }
+    std::fs::write(&file, format!("\nkey = 0x{key}")).unwrap();
+    expect(&plan, &local, "line 2");
+    std::fs::write(&file, "").unwrap();
+    expect(&check, &[("ANDE_L1__CHAIN_ID", &format!("x{PIN}"))], "CHAIN_ID");
+    expect(&["keys", "new", &key], &[], "unexpected argument");
+    for host in ["127.0.0.1:1", "localhost:1"] {
+        let url = format!("{host}/v3/{key}");
+        let words = ["validator", "list", "--consensus", &format!("0x{}", "11".repeat(20))];
+        expect(&words, &[("CONSENSUS_RPC_URL", &url)], host);
+    }
+}

@@ -12,7 +12,7 @@ use std::{
 };
 
 use alloy::primitives::{Address, U256};
-use eyre::{Context as _, Result, ensure};
+use eyre::{Context as _, Result, ensure, eyre};
 use toml_edit::{ImDocument, Item};
 
 use crate::{address::parse_address, amount::parse_units, output::plain};
@@ -38,7 +38,8 @@ impl Source {
         })?;
         ensure!(found.is_file() && found.len() <= MAX_BYTES, "{name} is no file of at most 1 MiB");
         let text = ande_keys::read_text(path).wrap_err_with(|| format!("cannot read {name}"))?;
-        let document = ImDocument::parse(text.to_string()).wrap_err_with(|| name.to_string())?;
+        let document = ImDocument::parse(text.to_string())
+            .map_err(|error| eyre!("{name}: {}", ande_keys::toml_error(&error)))?;
         let (known, problems) = Default::default();
         Ok(Self { path: path.into(), document, known, problems })
     }
