@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use ande_keys::read_text;
+use ande_keys::read_config;
 use figment::{
     Error, Figment, Metadata, Profile, Provider,
     providers::{Env, Format, Serialized, Toml},
@@ -28,7 +28,8 @@ pub(super) fn layers(
     if !file.is_file() {
         return Err(ConfigError::Missing(file.into()));
     }
-    let text = read_text(file).map_err(|source| ConfigError::Read { file: file.into(), source })?;
+    let text =
+        read_config(file).map_err(|source| ConfigError::Read { file: file.into(), source })?;
     let environment =
         Env::prefixed("ANDE_").filter(|key| !is_foreign(key.as_str()) && !is_empty(key.as_str()));
     let environment = environment.split("__");

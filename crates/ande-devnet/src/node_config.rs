@@ -36,7 +36,7 @@ pub(crate) struct ConfigFile<'a> {
     pub(crate) rpc: &'a str,
     pub(crate) ws: &'a str,
     pub(crate) ops: &'a str,
-    /// Path of the admin token; `None` leaves the `admin_*` methods open.
+    /// Path of the admin token; with `None`, the node generates its own.
     pub(crate) admin_token: Option<&'a str>,
     /// Whether others may reach the chain, so that transactions must pay a tip.
     pub(crate) is_public: bool,

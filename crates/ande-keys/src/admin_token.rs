@@ -4,9 +4,9 @@ use std::{io::ErrorKind, path::Path};
 
 use zeroize::Zeroizing;
 
-use crate::{KeyFileError, read_secret};
+use crate::{KeyFileError, create_password, read_secret};
 
-/// Name of the token file that `ande init` writes, and of the systemd credential.
+/// Name of the token file that `ande init` or a node writes, and of the systemd credential.
 pub const ADMIN_TOKEN_FILE: &str = "admin.token";
 /// Minimum length of a token.
 const MIN_LENGTH: usize = 16;
@@ -37,10 +37,37 @@ pub fn read_admin_token(path: &Path) -> Result<Zeroizing<String>, KeyFileError> 
     Ok(Zeroizing::new(token.to_owned()))
 }
 
+/// Reads the token that a node keeps for itself. Generates a new one if the file is missing, is
+/// damaged or was open to other users.
+///
+/// # Errors
+/// The file cannot be written.
+pub fn own_admin_token(path: &Path) -> Result<Zeroizing<String>, KeyFileError> {
+    read_admin_token(path).or_else(|_| {
+        // If the old file stays, the next step reports it.
+        let _ = std::fs::remove_file(path);
+        create_password(path)?;
+        read_admin_token(path)
+    })
+}
+
 #[cfg(test)]
 mod tests {
+    use std::{fs, os::unix::fs::PermissionsExt as _};
+
     use super::*;
     use crate::write_secret;
+
+    #[test]
+    fn a_node_keeps_its_own_token_unless_others_could_read_it() {
+        let dir = tempfile::tempdir().unwrap();
+        let file = dir.path().join(ADMIN_TOKEN_FILE);
+        let first = own_admin_token(&file).unwrap();
+        assert_eq!(own_admin_token(&file).unwrap(), first);
+        fs::set_permissions(&file, fs::Permissions::from_mode(0o644)).unwrap();
+        let second = own_admin_token(&file).unwrap();
+        assert!(second != first && second == read_admin_token(&file).unwrap());
+    }
 
     #[test]
     fn empty_short_and_multiline_tokens_are_rejected() {

@@ -30,7 +30,7 @@
 //!   [`without_keys`] and [`toml_error`] are for messages that quote rejected input.
 //!
 //! The crate also holds the file helpers that key files share with the configuration:
-//! [`read_text`], [`replace_text`] and [`FileError`].
+//! [`read_text`], [`read_config`], [`replace_text`] and [`FileError`].
 
 mod admin_token;
 mod file_error;
@@ -41,7 +41,7 @@ mod secrets;
 pub mod test_support;
 mod text_file;
 
-pub use admin_token::{ADMIN_TOKEN_FILE, read_admin_token};
+pub use admin_token::{ADMIN_TOKEN_FILE, own_admin_token, read_admin_token};
 pub use file_error::FileError;
 pub use keyfile::{
     KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,
@@ -54,4 +54,4 @@ pub use keystore::{
     write_keystore,
 };
 pub use secrets::{address_shown, is_secret, toml_error, without_keys, without_secrets};
-pub use text_file::{read_text, replace_text};
+pub use text_file::{read_config, read_text, replace_text};

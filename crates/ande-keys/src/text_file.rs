@@ -17,6 +17,20 @@ pub fn read_text(path: &Path) -> Result<Zeroizing<String>> {
     decode(&Zeroizing::new(std::fs::read(path)?))
 }
 
+/// Reads a configuration file, which may contain API keys. A systemd service that may not open the
+/// file reads its credential of the same name instead.
+///
+/// # Errors
+/// The file cannot be read or is not text in a supported encoding.
+pub fn read_config(path: &Path) -> Result<Zeroizing<String>> {
+    read_text(path).or_else(|error| {
+        let is_denied = error.kind() == ErrorKind::PermissionDenied;
+        let dir = std::env::var_os("CREDENTIALS_DIRECTORY").filter(|_| is_denied);
+        let credential = dir.zip(path.file_name()).map(|(dir, name)| Path::new(&dir).join(name));
+        credential.and_then(|file| read_text(&file).ok()).ok_or(error)
+    })
+}
+
 /// Atomically replaces the content of a text file.
 ///
 /// The new text goes to a temporary file, `check` receives that file's path, and the file is then

@@ -8,7 +8,7 @@ use std::{
 };
 
 use ande_config::{NodeConfig, Overrides, genesis_hash};
-use ande_keys::without_secrets;
+use ande_keys::{without_keys, without_secrets};
 use ande_membership::{check_fallback, present};
 use ande_primitives::with_causes;
 use ande_sync::{rebuild_state, rewind};
@@ -58,7 +58,12 @@ fn without_empty_variables(command: clap::Command) -> clap::Command {
 #[must_use]
 pub fn parse_arguments(command: clap::Command) -> clap::ArgMatches {
     without_empty_variables(command).try_get_matches().unwrap_or_else(|error| {
-        let _ = error.print();
+        // The message quotes the rejected argument or variable, which may be or contain a key.
+        let message = error.to_string();
+        let _ = match without_keys(&message) {
+            shown if error.use_stderr() && shown != message => write!(std::io::stderr(), "{shown}"),
+            _ => error.print(),
+        };
         let words = std::env::args_os().skip(1).filter_map(|word| word.into_string().ok());
         for hint in ande_config::flag_hints(&error, words) {
             let _ = writeln!(std::io::stderr(), "hint: {hint}");
@@ -75,7 +80,14 @@ pub fn parse_arguments(command: clap::Command) -> clap::ArgMatches {
 )]
 struct Cli {
     /// Configuration file
-    #[arg(long, short, value_name = "FILE", env = "ANDE_CONFIG", default_value = "node.toml")]
+    #[arg(
+        long,
+        short,
+        value_name = "FILE",
+        env = "ANDE_CONFIG",
+        hide_env_values = true,
+        default_value = "node.toml"
+    )]
     config: PathBuf,
     /// Check configuration and keys, then exit
     #[arg(long)]
@@ -153,7 +165,7 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     let result = runtime.block_on(async {
         preflight::libraries::check_libraries(&config).await?;
         if cli.check_config || cli.command.is_none() {
-            preflight::ops_access(&config)?;
+            preflight::configured_admin_token(&config)?;
         }
         if cli.check_config {
             return check_only(&config).await;

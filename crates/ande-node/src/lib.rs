@@ -45,12 +45,13 @@ mod restart;
 pub use ande_rpc::{PORTAL_INDEX, PORTAL_PATH};
 pub use cli::{exit_codes, main, parse_arguments};
 pub use error::{EXIT_CODES, NodeError};
+use preflight::ops_access;
 pub use preflight::{
-    check_celestia, check_client, check_client_secret, check_settlement,
+    check_celestia, check_client, check_client_secret, check_settlement, configured_admin_token,
     fees::coming_fees,
     lacks_beacon,
     libraries::check_libraries,
-    ops_access, remarks,
+    remarks,
     risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk},
 };
 

@@ -98,7 +98,7 @@ pub(crate) async fn run(
     if !network::is_made() {
         say("skipping network faults: they need iproute2, and root or unprivileged namespaces");
     }
-    let mut nodes = Members::start(Nodes { block_time }, dir)?;
+    let mut nodes = Members::start(Nodes { block_time, dir: dir.into() }, dir)?;
     let mut leader = faults::measure(&mut nodes, times, block_time, say).await?;
     let mut network = Vec::new();
     if network::is_made() {

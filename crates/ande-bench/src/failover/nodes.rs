@@ -1,6 +1,10 @@
 //! Three of our nodes in mode `raft`.
 
-use std::{path::Path, time::Duration};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use ande_devnet::{Launch, MachinesOptions, Mode, OnOrphan, Rpc, init_machines, node_binary};
 use eyre::{ContextCompat as _, Result, ensure};
@@ -18,6 +22,8 @@ const OPS: u16 = 9090;
 #[derive(Clone, Debug)]
 pub(super) struct Nodes {
     pub(super) block_time: Duration,
+    /// The directory that holds the directories of the nodes.
+    pub(super) dir: PathBuf,
 }
 
 impl System for Nodes {
@@ -73,7 +79,8 @@ impl System for Nodes {
     }
 
     async fn transfer(&self, leader: Host, successor: &str) -> Result<()> {
-        let ops = Rpc::new(url(leader, OPS), LIMIT)?;
+        let token = fs::read_to_string(self.dir.join("node-1/admin.token"))?;
+        let ops = Rpc::new(url(leader, OPS), LIMIT)?.with_bearer_token(&token)?;
         Ok(ops.call::<bool>("admin_transfer", json!([successor])).await.map(drop)?)
     }
 }

@@ -8,7 +8,7 @@ use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
 use serde::Serialize;
 use url::Url;
 
-use super::join::{Endpoints, Joined, Role, Source, join, urls};
+use super::join::{Endpoints, Joined, Role, Source, join, urls, write_config};
 use crate::{
     nodes::{Settlement, ask_one},
     output::{Output, plain},
@@ -130,8 +130,7 @@ coordinator = "{coordinator}"
             urls(&self.endpoints.l1_rpc),
             urls(&self.endpoints.beacon_url),
         );
-        std::fs::write(&file, text).wrap_err_with(unwritable)?;
-        self.endpoints.note_secrets(&file);
+        write_config(&file, &text)?;
         ande_config::load(&file, &Overrides::default())
             .wrap_err("the node's responses do not give a valid configuration")?;
         Ok(Follower {

@@ -74,7 +74,10 @@ impl OpsEndpoint {
     /// Creates the endpoint of the node that has this configuration, with its admin token.
     pub(crate) fn of(config: &NodeConfig) -> Result<Self> {
         let endpoint = Self::configured(local_url(config.ops_listen).parse()?)?;
-        Ok(Self { token_file: config.admin_token_file.clone(), ..endpoint })
+        // The node generates this file when it starts. An unreadable file must still be reported.
+        let own = Some(config.own_admin_token_file());
+        let own = own.filter(|file| !matches!(file.try_exists(), Ok(false)));
+        Ok(Self { token_file: config.admin_token_file.clone().or(own), ..endpoint })
     }
 
     /// Returns a JSON-RPC client that sends the admin token, if there is one.
@@ -97,8 +100,8 @@ impl OpsEndpoint {
                 bail!("{url} does not serve {method}; is it the ops endpoint?")
             }
             Err(RpcError::Server { message, .. }) if message.starts_with("unauthorized") => bail!(
-                "{url} needs its admin token: set {TOKEN_VARIABLE} to a copy of the node's \
-                 ops.admin_token_file"
+                "{url} needs its admin token: set {TOKEN_VARIABLE} to the node's \
+                 ops.admin_token_file, by default admin.token in its data directory"
             ),
             Err(RpcError::Server { message, .. }) => {
                 bail!("{url} rejected the request: {}", plain(&message))

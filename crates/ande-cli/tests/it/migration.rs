@@ -43,6 +43,10 @@ async fn a_new_cluster_rotates_while_idle_serves_its_status_and_guards_admin_cal
     let init: Vec<_> = init.chain([root.path().to_str().unwrap(), &rpc_url]).collect();
     assert_eq!(ande(&init, &[]).0, 0);
     let dir = root.path().join("node-1");
+    // Most configurations name no token, so the node must generate its own.
+    let config = dir.join("node.toml");
+    let text = std::fs::read_to_string(&config).unwrap();
+    std::fs::write(&config, text.replace("admin_token_file", "#")).unwrap();
     let env = [
         ("L2_LISTEN_ADDR", rpc.as_str()),
         ("ANDE_RPC__WS_LISTEN", &ws),
@@ -87,7 +91,7 @@ async fn a_new_cluster_rotates_while_idle_serves_its_status_and_guards_admin_cal
     let status: Value = post(&status).send().await.unwrap().json().await.unwrap();
     assert_eq!(status["result"]["paused"], false, "{status}");
 
-    let (token, config) = (dir.join("admin.token"), dir.join("node.toml"));
+    let token = dir.join("data/admin.token");
     let by_url = ["drain", "--undo", "--node", &ops_url];
     let (code, err) = ande(&by_url, &[]);
     assert!(code == 1 && err.contains("set ANDE_ADMIN_TOKEN_FILE"), "{err}");

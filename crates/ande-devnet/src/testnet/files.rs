@@ -83,8 +83,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
         ande_keys::create_password(&password)?;
     }
     let token = secrets.join(ADMIN_TOKEN_FILE);
-    // An existing testnet gets no token, because its scripts may not send one.
-    if before.is_none() && !token.exists() {
+    if !token.exists() {
         ande_keys::create_password(&token)?;
     }
     let attesters = attesters(&secrets, before.as_ref())?;
@@ -103,16 +102,14 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
     https::create_certificate(dir)?;
     let owner = give_secrets(&secrets, &testnet, owner)?;
     testnet.save(dir)?;
-    write_configuration(dir, &testnet, options.follower, token.exists())?;
+    write_configuration(dir, &testnet, options.follower)?;
     let mut env = format!(
         "# {HEADER}\nANDE_TESTNET_DIR={}\nANDE_UID={}\nANDE_GID={}\n",
         dir.canonicalize()?.display(),
         owner.uid,
         owner.gid
     );
-    if token.exists() {
-        env += &format!("ANDE_ADMIN_TOKEN_FILE={}\n", token.canonicalize()?.display());
-    }
+    env += &format!("ANDE_ADMIN_TOKEN_FILE={}\n", token.canonicalize()?.display());
     if !testnet.attesters.is_empty() {
         env += "ANDE_ATTESTER_REPLICAS=1\n";
     }
@@ -145,12 +142,7 @@ fn attesters(secrets: &Path, before: Option<&Testnet>) -> Result<Vec<TestnetAtte
     Ok(attesters)
 }
 
-fn write_configuration(
-    dir: &Path,
-    testnet: &Testnet,
-    follower: bool,
-    has_token: bool,
-) -> Result<()> {
+fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<()> {
     let block_time = Duration::from_millis(testnet.block_time_ms);
     let settings = NodeSettings {
         heartbeat: Duration::from_secs(10).max(block_time),
@@ -180,7 +172,7 @@ fn write_configuration(
             rpc: &any(TESTNET_RPC),
             ws: &any(TESTNET_WS),
             ops: &any(TESTNET_OPS),
-            admin_token: has_token.then_some("/run/secrets/admin.token"),
+            admin_token: Some("/run/secrets/admin.token"),
             is_public: true,
         }
         .text(&testnet.chain(), &settings);
@@ -245,8 +237,8 @@ pub fn testnet_portal() -> Option<String> {
 
 /// Makes the containers' user the owner and only reader of the secrets.
 fn give_secrets(secrets: &Path, testnet: &Testnet, owner: Owner) -> Result<Owner> {
-    let mut files = vec![secrets.join(GRAFANA_PASSWORD_FILE), secrets.join(https::KEY_FILE)];
-    files.extend(Some(secrets.join(ADMIN_TOKEN_FILE)).filter(|file| file.exists()));
+    let shared = [GRAFANA_PASSWORD_FILE, https::KEY_FILE, ADMIN_TOKEN_FILE];
+    let mut files = shared.map(|name| secrets.join(name)).to_vec();
     let mut dirs = vec![secrets.to_path_buf()];
     for name in names() {
         let node = secrets.join(name);

@@ -3,7 +3,7 @@
 use std::{io::Error, path::Path};
 
 use ande_config::ClusterConfig;
-use ande_keys::{FileError, read_text, replace_text};
+use ande_keys::{FileError, read_config, replace_text, toml_error};
 use figment::{
     Figment,
     providers::{Format as _, Toml},
@@ -16,7 +16,7 @@ use serde::{Deserialize, de::IgnoredAny};
 /// The file cannot be written, or would not list exactly these clusters afterwards. The file is
 /// then unchanged.
 pub(super) fn complete(file: &Path, clusters: &[ClusterConfig]) -> Result<(), FileError> {
-    let written = read_text(file).and_then(|text| {
+    let written = read_config(file).and_then(|text| {
         let mut text = text.to_string();
         let missing = clusters.get(count(&text)?..).unwrap_or_default();
         if missing.is_empty() {
@@ -44,5 +44,5 @@ fn count(text: &str) -> Result<usize, Error> {
         cluster: Vec<IgnoredAny>,
     }
     let read = Figment::from(Toml::string(text)).extract::<Clusters>();
-    Ok(read.map_err(Error::other)?.cluster.len())
+    Ok(read.map_err(|error| Error::other(toml_error(&error)))?.cluster.len())
 }

@@ -13,10 +13,13 @@ use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
 use ande_execution::JwtSecret;
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
-use ande_keys::{read_admin_token, read_jwt_secret, without_secrets};
+use ande_keys::{own_admin_token, read_admin_token, read_jwt_secret, without_secrets};
 use ande_l1::L1Reader;
+use ande_primitives::with_causes;
 use ande_rpc::OpsAccess;
 use ande_store::ChainReader;
+use tracing::warn;
+use zeroize::Zeroizing;
 
 use crate::error::NodeError;
 
@@ -123,14 +126,25 @@ fn missing_admin_token(config: &NodeConfig) -> Option<&Path> {
     config.admin_token_file.as_deref().filter(|file| matches!(file.try_exists(), Ok(false)))
 }
 
-/// Reads the admin token, if one is configured, and returns who may use the operators' endpoints.
+/// Reads the configured admin token, if its file exists.
 ///
 /// # Errors
 /// The file does not hold a valid token.
-pub fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
-    if missing_admin_token(config).is_some() {
-        return Ok(OpsAccess::locked(config.rpc.serve_status));
-    }
-    let token = config.admin_token_file.as_deref().map(read_admin_token).transpose()?;
+pub fn configured_admin_token(config: &NodeConfig) -> Result<Option<Zeroizing<String>>, NodeError> {
+    let file = config.admin_token_file.as_deref().filter(|_| missing_admin_token(config).is_none());
+    Ok(file.map(read_admin_token).transpose()?)
+}
+
+/// Returns who may use the operators' endpoints. Generates a token in the data directory if none is
+/// configured.
+pub(crate) fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
+    let token = match config.admin_token_file {
+        Some(_) => configured_admin_token(config)?,
+        None => own_admin_token(&config.own_admin_token_file())
+            .inspect_err(|error| {
+                warn!(error = with_causes(error), "no admin token: rejecting all admin_* calls");
+            })
+            .ok(),
+    };
     Ok(OpsAccess::new(token.as_deref().map(String::as_str), config.rpc.serve_status))
 }

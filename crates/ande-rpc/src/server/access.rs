@@ -13,21 +13,15 @@ pub struct OpsAccess {
 }
 
 impl OpsAccess {
-    /// Without `admin_token`, every client of the ops listener may call the `admin_*` methods.
+    /// Without `admin_token`, no client may call the `admin_*` methods.
     #[must_use]
     pub fn new(admin_token: Option<&str>, public_status: bool) -> Self {
         Self { token_hash: admin_token.map(keccak256), public_status }
     }
 
-    /// No client may call the `admin_*` methods, because no token has the hash zero.
-    #[must_use]
-    pub const fn locked(public_status: bool) -> Self {
-        Self { token_hash: Some(B256::ZERO), public_status }
-    }
-
     /// Returns whether an HTTP request or WebSocket handshake may call the `admin_*` methods.
     pub(super) fn is_admin(&self, headers: &HeaderMap) -> bool {
-        self.token_hash.is_none_or(|hash| bearer_token(headers).map(keccak256) == Some(hash))
+        self.token_hash.is_some_and(|hash| bearer_token(headers).map(keccak256) == Some(hash))
     }
 }
 
@@ -41,8 +35,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn locked_access_admits_nobody() {
-        let locked = OpsAccess::locked(false);
+    fn nobody_is_an_admin_without_a_token() {
+        let locked = OpsAccess::new(None, false);
         assert!(!locked.is_admin(&HeaderMap::new()));
         for value in ["Bearer ", "Bearer token"] {
             let headers = HeaderMap::from_iter([(header::AUTHORIZATION, value.parse().unwrap())]);

@@ -41,8 +41,8 @@ pub(crate) struct Forbidden;
 pub(crate) struct Unauthorized;
 
 /// Message for an `admin_*` call that lacks the token.
-const NEEDS_TOKEN: &str =
-    "unauthorized: send the token of ops.admin_token_file as `Authorization: Bearer TOKEN`";
+const NEEDS_TOKEN: &str = "unauthorized: send the token of ops.admin_token_file, by default admin.token in \
+    the data directory, as `Authorization: Bearer TOKEN`";
 
 /// State shared by the calls of all clients.
 pub(crate) struct Calls {

@@ -47,6 +47,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
+const ADMIN_TOKEN: &str = "0123456789abcdef";
 pub(crate) const CHAIN: u64 = 6174;
 pub(crate) const L1: u64 = 31337;
 pub(crate) const CONSENSUS: Address = Address::repeat_byte(0xc0);
@@ -463,7 +464,7 @@ impl Node {
         let services = RpcServices {
             attester: None,
             acceptances: crate::acceptances::collector(),
-            access: ande_rpc::OpsAccess::default(),
+            access: ande_rpc::OpsAccess::new(Some(ADMIN_TOKEN), false),
             forks: forks.subscribe(),
             finances: finances.subscribe(),
             info: NodeInfo {
@@ -666,6 +667,7 @@ impl Node {
         reqwest::Client::new()
             .post(format!("http://{address}"))
             .header("content-type", "application/json")
+            .bearer_auth(ADMIN_TOKEN)
             .body(body)
             .send()
             .await

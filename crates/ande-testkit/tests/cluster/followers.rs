@@ -1,6 +1,6 @@
 //! Nodes without a validator key, one behind the other.
 
-use std::{ffi::OsStr, fs, time::Duration};
+use std::{ffi::OsStr, fs, os::unix::fs::MetadataExt as _, time::Duration};
 
 use ande_devnet::{cli_binary, wait_until};
 use ande_testkit::{Plan, TestCluster, run_program};
@@ -20,6 +20,8 @@ pub(crate) async fn follow(cluster: &mut TestCluster, source: Option<&str>) -> R
     let made = dir.join("made");
     let words = ["init", "follower", &validator, "--l1-rpc", &l1, "--dir"].map(OsStr::new);
     run_program(&cli_binary()?, &[&words[..], &[made.as_os_str()]].concat(), &dir).await?;
+    let mode = fs::metadata(made.join("node.toml"))?.mode();
+    ensure!(mode & 0o077 == 0, "others can read the L1 endpoint's API key: mode {mode:o}");
     fs::copy(made.join("genesis.json"), dir.join("genesis.json"))?;
     // The ports that are free here.
     let file = dir.join("node.toml");

@@ -33,7 +33,10 @@ pub(crate) async fn ande(
     let mut command = Command::new(cli_binary()?);
     command.args(words).env_remove("ANDE_CONFIG").env_remove("CONSENSUS_RPC_URL");
     for index in indexes {
-        command.args(["--node", &cluster.cluster().nodes()[*index].ops_url()]);
+        let node = &cluster.cluster().nodes()[*index];
+        command.args(["--node", &node.ops_url()]);
+        // Each node has its own token, so an admin command works for only one node at a time.
+        command.env("ANDE_ADMIN_TOKEN_FILE", node.dir().join("data/admin.token"));
     }
     let output = tokio::task::spawn_blocking(move || command.output()).await??;
     let code = output.status.code().wrap_err("ended by a signal")?;

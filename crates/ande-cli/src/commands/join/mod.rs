@@ -8,6 +8,8 @@ mod state_file;
 
 use std::{
     fs,
+    io::Write as _,
+    os::unix::fs::OpenOptionsExt as _,
     path::{Path, PathBuf},
 };
 
@@ -59,7 +61,8 @@ pub(crate) async fn join(
         draft.write(copy, &text)?;
     }
     let unchecked = file.with_extension("toml.new");
-    draft.write(unchecked.clone(), &config_text)?;
+    draft.files.push(unchecked.clone());
+    write_config(&unchecked, &config_text)?;
     let config = ande_config::load(&unchecked, &Overrides::default())?;
     check(&config).await?;
     state_file::fetch(source, &config, dir).await?;
@@ -68,8 +71,16 @@ pub(crate) async fn join(
     draft.keep();
 
     ande_node::remarks(&config).iter().for_each(|remark| note(remark));
-    endpoints.note_secrets(&file);
     Ok(joined)
+}
+
+/// Writes a configuration that only its owner can read, because L1 endpoints contain API keys.
+pub(crate) fn write_config(file: &Path, text: &str) -> Result<()> {
+    // A file that an interrupted run left would keep its mode.
+    let _ = fs::remove_file(file);
+    let created = fs::File::options().write(true).create_new(true).mode(0o600).open(file);
+    let written = created.and_then(|mut created| created.write_all(text.as_bytes()));
+    written.wrap_err_with(|| format!("cannot write {}", file.display()))
 }
 
 fn ensure_absent_or_equal(file: &Path, text: &str) -> Result<()> {

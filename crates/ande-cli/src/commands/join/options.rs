@@ -1,6 +1,6 @@
 //! The command lines of the commands that set up a node.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use alloy::primitives::Address;
 use ande_haproxy::{Backend, Trust};
@@ -9,7 +9,7 @@ use eyre::Result;
 use url::Url;
 
 use super::{Joined, Source, join};
-use crate::{address::parse_address, output::note};
+use crate::address::parse_address;
 
 /// The operator's own access to L1 and to Celestia, which a network file does not contain.
 #[derive(Debug, Args)]
@@ -35,19 +35,6 @@ pub(crate) struct Endpoints {
     pub(super) celestia_token: Option<PathBuf>,
 }
 
-impl Endpoints {
-    /// Warns if `file`, which lists the endpoints, contains an API key.
-    pub(crate) fn note_secrets(&self, file: &Path) {
-        let mut urls = self.l1_rpc.iter().chain(&self.beacon_url).map(Url::as_str);
-        if urls.any(|url| ande_keys::without_secrets(url) != url) {
-            note(&format!(
-                "{} contains the L1 endpoint's API key: restrict who can read it",
-                file.display()
-            ));
-        }
-    }
-}
-
 /// The role of a node in its network.
 pub(crate) enum Role {
     Validator(Validator),
@@ -68,7 +55,7 @@ pub(crate) struct Validator {
     /// Name of the node in logs, metrics and `ande status` [default: the host of --endpoint]
     #[arg(long)]
     pub(super) name: Option<String>,
-    /// Account that receives the tips of this validator's blocks [default: the validator key]
+    /// Account that receives the tips of this validator's blocks [default: the owner of the stake]
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     pub(super) fee_recipient: Option<Address>,
 }

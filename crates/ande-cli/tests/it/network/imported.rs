@@ -1,6 +1,6 @@
 //! A network that continues the state of another chain.
 
-use std::{fs, process::Command};
+use std::{fs, os::unix::fs::MetadataExt as _, process::Command};
 
 use alloy::{
     consensus::{TrieAccount, proofs::state_root_unhashed},
@@ -62,6 +62,8 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
         [("network.json", "copied"), (&format!("{server}/whole/network.json"), "downloaded")]
     {
         join(from, dir).unwrap();
+        let mode = fs::metadata(team.path(&format!("{dir}/node.toml"))).unwrap().mode();
+        assert_eq!(mode & 0o777, 0o600, "others can read the L1 endpoint's API key");
         let verified =
             ande(&team, &["verify-l1", "--json", "--config", &format!("{dir}/node.toml")]);
         let verified: Value = serde_json::from_str(&verified.unwrap()).unwrap();
