@@ -28,8 +28,17 @@ l1:
 # Further keys of node.toml for all nodes, by section (docs/config.md). For example: {log: {format: json}}
 config: {}
 
-# A Secret with the key admin.token. Without it, nodes reject all admin_* calls.
+# A Secret with the key admin.token. Without it, each node generates its own token on its volume.
 adminTokenSecret: ""
+
+# The NetworkPolicy peers that may reach the nodes' ops port and HAProxy's statistics. The ops port serves the metrics,
+# but also the mempool and debug_*. The default admits the pods of the Prometheus Operator in all namespaces.
+opsClients:
+  - namespaceSelector: {}
+    podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+
+# The networks that contain HAProxy's pods. Followers, and validators without a host, trust them as proxies.
+podNetworks: [10.0.0.0/8, 100.64.0.0/10, 172.16.0.0/12, 192.168.0.0/16, "fc00::/7"]
 
 # The validators of this release.
 validators: []

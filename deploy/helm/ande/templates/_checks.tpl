@@ -50,6 +50,8 @@ nodes need one list of L1 endpoints: set either l1.rpcUrls or l1.secret
 {{- range $index, $url := $urls }}
 {{- if not (regexMatch "^https?://\\S+$" $url) }}
 l1.{{ $key }}[{{ $index }}] is not an HTTP URL: write it as https://HOST/PATH
+{{- else if regexMatch "[?@]|://.*/[^/]{20}" $url }}
+l1.{{ $key }}[{{ $index }}] seems to contain an API key, which a ConfigMap would expose: move the URLs to l1.secret
 {{- end }}
 {{- end }}
 {{- end }}

@@ -137,7 +137,12 @@ kind: Service
 metadata:
   name: {{ .name }}
   labels: {{- include "ande.labels" . | nindent 4 }}
-  {{- with .annotations }}
+  {{- $annotations := deepCopy (.annotations | default dict) }}
+  {{- if eq .type "LoadBalancer" }}
+    {{- /* With IP targets, AWS would replace the client's address despite externalTrafficPolicy. */}}
+    {{- $_ := merge $annotations (dict "service.beta.kubernetes.io/aws-load-balancer-target-group-attributes" "preserve_client_ip.enabled=true") }}
+  {{- end }}
+  {{- with $annotations }}
   annotations: {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:

@@ -1,6 +1,7 @@
 {{/*
 What validators and followers share. Besides `root`, `component` and `name`, the templates take `config`, the node's own
-sections of node.toml, and for a validator `secret` and `keys`, the files of the Secret that the node may read.
+sections of node.toml, and for a validator `secret` and `keys`, the files of the Secret that the node may read, and
+`isExposed` if a Service leads to it.
 */}}
 
 {{/* node.toml. A value is written as JSON, which is also TOML; toToml would turn integers into floats. */}}
@@ -9,11 +10,19 @@ sections of node.toml, and for a validator `secret` and `keys`, the files of the
 {{- $fixed := dict
   "rpc" (dict "listen" "0.0.0.0:8545" "ws_listen" "0.0.0.0:8546")
   "p2p" (dict "listen" "0.0.0.0:30303")
-  "ops" (dict "listen" "0.0.0.0:9090" "admin_token_file" "/run/secrets/admin/admin.token")
-  "l1" (dict "rpc_urls" $values.l1.rpcUrls "beacon_urls" $values.l1.beaconUrls) -}}
+  "ops" (dict "listen" "0.0.0.0:9090")
+  "l1" (dict "rpc_urls" $values.l1.rpcUrls "beacon_urls" $values.l1.beaconUrls) }}
+{{- if $values.adminTokenSecret }}
+  {{- $_ := set $fixed.ops "admin_token_file" "/run/secrets/admin/admin.token" }}
+{{- end }}
+{{- /* A cloud load balancer can give its clients addresses in the pods' network, so a node behind one trusts nobody. */}}
+{{- $defaults := dict }}
+{{- if and $values.haproxy.replicas (not .isExposed) }}
+  {{- $_ := set $defaults "rpc" (dict "trusted_proxies" $values.podNetworks) }}
+{{- end -}}
 network = "{{ if $values.network.download }}/var/lib/ande/network{{ else }}/etc/ande-network{{ end }}/network.json"
 data_dir = "/var/lib/ande/data"
-{{- range $section, $keys := mergeOverwrite (deepCopy $values.config) (deepCopy .config) $fixed }}
+{{- range $section, $keys := mergeOverwrite $defaults (deepCopy $values.config) (deepCopy .config) $fixed }}
 
 [{{ $section }}]
 {{- range $key, $value := $keys }}
@@ -83,7 +92,7 @@ containers:
       timeoutSeconds: 5
       failureThreshold: 30
     readinessProbe:
-      httpGet: {path: /readyz, port: ops}
+      httpGet: {path: /lbz, port: ops}
       periodSeconds: 3
       timeoutSeconds: 3
       failureThreshold: 2

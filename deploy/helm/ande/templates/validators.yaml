@@ -17,7 +17,7 @@
   {{- $_ := set $own "consensus" (dict "fee_recipient" .) }}
 {{- end }}
 {{- $config := mergeOverwrite (deepCopy (.config | default dict)) $own }}
-{{- $node := dict "root" $ "component" "validator" "name" $name "secret" .secret "keys" $keys "config" $config }}
+{{- $node := dict "root" $ "component" "validator" "name" $name "secret" .secret "keys" $keys "config" $config "isExposed" (not (empty .host)) }}
 ---
 {{ include "ande.nodeConfigMap" $node }}
 ---

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use eyre::{Result, ensure};
+use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
 use super::control_plane::Shell;
@@ -55,6 +55,42 @@ async fn the_budget_keeps_more_than_two_thirds_of_the_stake_online() -> Result<(
 }
 
 #[tokio::test]
+async fn private_ports_are_closed_and_an_exposed_validator_trusts_no_proxy() -> Result<()> {
+    let dir = tempfile::tempdir()?;
+    let shell = shell(&dir)?;
+    let mut validators = validators(&[1; 2]);
+    validators[0]["host"] = "v0.invalid".into();
+    let mut values = json!({"validators": validators, "follower": {"replicas": 1}});
+    let render = async |values: &Value| {
+        fs::write(dir.path().join("more.json"), values.to_string())?;
+        shell.run(RENDER, &[]).await
+    };
+    let object = |said: &str, kind: &str, name: &str| {
+        let head = format!("kind: {kind}\nmetadata:\n  name: ande-{name}\n");
+        let found = said.split("\n---\n").find(|object| object.contains(&head));
+        found.map(str::to_owned).wrap_err_with(|| format!("the chart has no {kind} ande-{name}"))
+    };
+    let said = render(&values).await?;
+    for (name, trusts) in [("validator-v0", false), ("validator-v1", true), ("follower", true)] {
+        let config = object(&said, "ConfigMap", name)?;
+        ensure!(config.contains("trusted_proxies") == trusts, "{config}");
+    }
+    let service = object(&said, "Service", "validator-v0")?;
+    ensure!(service.contains("preserve_client_ip.enabled=true"), "{service}");
+
+    values["opsClients"] = json!([]);
+    let closed = render(&values).await?;
+    for (name, port) in [("validator", "ops"), ("follower", "ops"), ("haproxy", "stats")] {
+        let policy = object(&said, "NetworkPolicy", name)?;
+        let (_, rule) = policy.split_once(&format!("port: {port}")).wrap_err("no rule")?;
+        ensure!(rule.trim_start().starts_with("from:") && rule.contains("prometheus"), "{policy}");
+        let policy = object(&closed, "NetworkPolicy", name)?;
+        ensure!(!policy.contains(&format!("port: {port}")), "{policy}");
+    }
+    Ok(())
+}
+
+#[tokio::test]
 async fn wrong_values_are_rejected_with_a_remedy() -> Result<()> {
     let dir = tempfile::tempdir()?;
     let shell = shell(&dir)?;
@@ -96,10 +132,12 @@ async fn wrong_values_are_rejected_with_a_remedy() -> Result<()> {
         ),
         (
             json!({
+                "l1": {"beaconUrls": ["https://a.invalid/v2/0123456789abcdef0123"]},
                 "config": {"keys": {"guard": "/tmp/guard"}, "log": {"a = 1\nb": 2}},
                 "network": {"download": [{"name": "../x", "url": "-o x", "sha256": "1"}]},
             }),
             &[
+                "l1.beaconUrls[0] seems to contain an API key",
                 "config.keys.guard is set by the chart",
                 "use the sections and keys of docs/config.md",
                 "without a directory",
