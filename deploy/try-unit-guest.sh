@@ -26,6 +26,8 @@ restrictions() { grep -E 'Seccomp:|NoNewPrivs:|CapEff:' "/proc/$(pidof "$1")/sta
 
 makes_block "with its key file"
 restrictions ande-node
+# From its next start on, the node can read its configuration only as a credential.
+chmod 600 "$config"
 
 # The test node gets the tips of its blocks at the validator's address, so the move needs --force.
 move=(ande signer move --config "$config" --listen 127.0.0.1:26659 --force --restart-with "$restart")

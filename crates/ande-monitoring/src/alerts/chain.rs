@@ -123,7 +123,7 @@ pub(super) const ALERTS: &[Alert] = &[
         look: &["ande why-stalled --node $OPS", "grep -i paused $LOG | tail -n 5"],
         act: &[
             "Find out who paused the node, and whether the maintenance is over.",
-            "Run `ande resume --node $OPS` for each paused node.",
+            "Run `ande resume --config node.toml` on each paused node.",
         ],
         hides: &["AndeLeaderChurn"],
         case: Case {

@@ -264,8 +264,10 @@ async fn pause_and_resume(cluster: &mut TestCluster) -> Result<()> {
     ensure!(cluster.height().await <= top + 1, "a paused chain went on");
     let (code, said) = ande(cluster, &["why-stalled"], &[0, 1, 2]).await?;
     ensure!(code == 0 && said.contains("`ande resume`"), "{code}: {said}");
-    let (code, said) = ande(cluster, &["resume"], &[0, 1]).await?;
-    ensure!(code == 0, "{code}: {said}");
+    for index in [0, 1] {
+        let (code, said) = ande(cluster, &["resume"], &[index]).await?;
+        ensure!(code == 0, "{code}: {said}");
+    }
     cluster.wait_height(0, top + 2, LIMIT).await
 }
 

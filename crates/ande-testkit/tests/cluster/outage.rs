@@ -179,7 +179,8 @@ pub(crate) async fn fill(cluster: &TestCluster) -> Result<Vec<Acknowledged>> {
             let block = rpc.block(height).await?.wrap_err("no block")?;
             transactions += block.transactions.len();
         }
-        let pool: Value = rpc.call("txpool_status", json!([])).await?;
+        let ops = ande_devnet::Rpc::new(cluster.node(0)?.ops_url(), BUSY)?;
+        let pool: Value = ops.call("txpool_status", json!([])).await?;
         Ok((transactions == 0 && pool["pending"] != "0x0").then_some(pool))
     })
     .await?;
