@@ -2,7 +2,7 @@
 
 use std::{fmt::Display, path::Path};
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::{Address, B128, B256};
 
 /// A URL path segment or a word of at least this length is treated as a key.
 const KEY_LENGTH: usize = 20;
@@ -91,7 +91,8 @@ pub fn toml_error(error: &impl Display) -> String {
 #[must_use]
 pub fn is_secret(file: &Path) -> bool {
     let name = file.file_name().and_then(|name| name.to_str()).unwrap_or_default();
-    (name.parse::<B256>().is_ok() || name.starts_with(TOKEN_START)) && !file.exists()
+    let is_hex = name.parse::<B256>().is_ok() || name.parse::<B128>().is_ok();
+    (is_hex || name.starts_with(TOKEN_START)) && !file.exists()
 }
 
 #[cfg(test)]
@@ -138,6 +139,12 @@ mod tests {
         assert_eq!(without_secrets(&list), "a.example/(hidden)");
         let paths = format!("is it node.toml? See /var/{key}, ./{key}, ../{key} and data/{key}");
         assert_eq!(without_secrets(&paths), paths);
+    }
+
+    #[test]
+    fn an_admin_token_is_not_taken_for_a_file() {
+        assert!(is_secret(Path::new("/etc/ande/0123456789abcdef0123456789abcdef")));
+        assert!(!is_secret(Path::new("/etc/ande/admin.token")));
     }
 
     #[test]

@@ -13,7 +13,9 @@ use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, data_layer};
 use ande_execution::JwtSecret;
 use ande_execution::{EvmGenesis, ExecutionClient, ExecutionClientConfig};
-use ande_keys::{own_admin_token, read_admin_token, read_jwt_secret, without_secrets};
+use ande_keys::{
+    own_admin_token, read_admin_token, read_jwt_secret, without_keys, without_secrets,
+};
 use ande_l1::L1Reader;
 use ande_primitives::with_causes;
 use ande_rpc::OpsAccess;
@@ -51,7 +53,7 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
         remarks.push(format!(
             "{} does not exist, so the node rejects all admin_* calls: copy the token file from \
              another node, or remove ops.admin_token_file",
-            file.display()
+            without_keys(&file.to_string_lossy())
         ));
     }
     remarks.iter().map(|remark| without_secrets(remark)).collect()
