@@ -162,7 +162,7 @@ impl ClusterConfig {
             cluster: [RawCluster; 1],
         }
         let read = Figment::from(Toml::string(text)).extract::<File>();
-        let File { cluster: [cluster] } = read.map_err(|error| ConfigError::Parse(error.into()))?;
+        let File { cluster: [cluster] } = read?;
         let mut checker = Checker::new(Path::new("."), None);
         let cluster = checker.cluster("[[cluster]]", Mode::Raft, Era(0), cluster);
         Ok(checker.finish(cluster)?)

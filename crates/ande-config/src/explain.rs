@@ -54,7 +54,7 @@ impl Setting {
 /// A file that cannot be read or has an unknown key.
 pub fn explain(file: &Path) -> Result<Vec<Setting>, ConfigError> {
     let layers = layers(file, &L2Variables::of_process(), &Overrides::default())?;
-    let raw: RawConfig = layers.extract().map_err(|error| ConfigError::Parse(Box::new(error)))?;
+    let raw: RawConfig = layers.extract()?;
     // Serialization cannot fail for a value that was just deserialized.
     let tree = serde_json::to_value(&raw).unwrap_or_default();
     let mut settings = Vec::new();

@@ -116,16 +116,20 @@ pub enum ConfigError {
         #[source]
         source: std::io::Error,
     },
-    /// A layer does not parse or has an unknown key.
-    #[error(
-        "configuration: {}{}",
-        ande_keys::toml_error(.0).replace("key \"default.", "key \""),
-        migration_hints::key_hint(.0)
-    )]
-    Parse(Box<figment::Error>),
+    /// A layer does not parse or has an unknown key. The parser's own error is not kept, because it
+    /// quotes lines and values that may be secret.
+    #[error("configuration: {0}")]
+    Parse(String),
     /// The values are invalid.
     #[error(transparent)]
     Problems(#[from] ConfigProblems),
+}
+
+impl From<figment::Error> for ConfigError {
+    fn from(error: figment::Error) -> Self {
+        let text = ande_keys::toml_error(&error).replace("key \"default.", "key \"");
+        Self::Parse(text + &migration_hints::key_hint(&error))
+    }
 }
 
 /// Loads and validates a configuration file, with environment variables and flags applied.
@@ -144,9 +148,7 @@ fn load_with(
     l2_variables: &L2Variables,
     overrides: &Overrides,
 ) -> Result<NodeConfig, ConfigError> {
-    let raw: RawConfig = layers::layers(file, l2_variables, overrides)?
-        .extract()
-        .map_err(|error| ConfigError::Parse(Box::new(error)))?;
+    let raw: RawConfig = layers::layers(file, l2_variables, overrides)?.extract()?;
     if !raw.crypto.simd {
         ande_simd::disable();
     }

@@ -54,10 +54,10 @@ fn hint(word: &str) -> Option<String> {
     Some(format!("`{word}` belongs to another sequencer: {}", advice(instead)))
 }
 
-/// Returns a line to append to a parse error if the unknown key belongs to another sequencer.
+/// Returns a hint to append to a parse error if the unknown key belongs to another sequencer.
 pub(crate) fn key_hint(error: &figment::Error) -> String {
     let figment::error::Kind::UnknownField(key, _) = &error.kind else { return String::new() };
-    hint(key).map_or_else(String::new, |hint| format!("\n{hint}"))
+    hint(key).map_or_else(String::new, |hint| format!("; {hint}"))
 }
 
 /// Returns hints for a command line that was rejected for another sequencer's flag or subcommand.

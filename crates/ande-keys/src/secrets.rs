@@ -76,7 +76,7 @@ pub fn toml_error(error: &impl Display) -> String {
         line.trim_start_matches(|c: char| c.is_ascii_digit() || c == ' ').starts_with('|')
     };
     let lines: Vec<&str> = text.lines().filter(|it| !it.is_empty() && !is_excerpt(it)).collect();
-    let mut text = lines.join(": ");
+    let mut text = lines.join(": ").replace(":  in ", " in ");
     if let Some(start) = QUOTING.iter().filter_map(|words| text.find(words)).min()
         && let Some(end) = text.rfind(", expected ")
         && let Some(quote) = text.get(start..end).and_then(|part| part.find(['"', '`', '\'']))

@@ -170,7 +170,7 @@ fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
         ),
         Err(ConfigError::Parse(error)) => findings.fault(
             "config-unreadable",
-            whole(&*error),
+            error,
             format!(
                 "correct {name} or the environment variable: unknown keys and wrong types are \
                  rejected"
