@@ -99,11 +99,13 @@ impl ReportWatch {
         let mut pending = Pending::after(Cursor::default());
         loop {
             tokio::time::sleep(self.pause).await;
-            let Ok(Some(fees)) = self.evm.next_fees(now_ms() / 1_000) else { continue };
-            if fees.fund.cursor != pending.cursor {
-                pending = Pending::after(fees.fund.cursor);
+            let Ok(fees) = self.evm.next_fees(now_ms() / 1_000) else { continue };
+            let cursor = fees.map(|fees| fees.fund.cursor).unwrap_or_default();
+            if cursor != pending.cursor || fees.is_none() && pending.since.is_some() {
+                pending = Pending::after(cursor);
                 self.reports.send_replace(NextReports::default());
             }
+            let Some(fees) = fees else { continue };
             self.read(&fees, &mut pending).await;
             if pending.since.is_some() && Instant::now() >= pending.poll_at {
                 let confirmed = self.confirmed(pending.age() >= self.settling).await;

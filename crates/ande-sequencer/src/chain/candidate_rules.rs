@@ -60,10 +60,10 @@ pub fn check_time(
     }
     let millis = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     let off = timestamp.abs_diff(now_ms);
-    // A quorum prevoted for a block that is proposed again: it may have waited.
+    // A quorum has accepted the time of a block that is proposed again.
     let is_new = candidate.valid_round.is_none();
     let way = match timestamp > now_ms {
-        true if off > millis(tolerance.ahead) => "ahead of",
+        true if off > millis(tolerance.ahead) && is_new => "ahead of",
         false if off > millis(tolerance.behind) && is_new => "behind",
         _ => return Ok(()),
     };
@@ -213,7 +213,9 @@ mod tests {
         for bad in [NOW + 5_001, NOW - 15_001] {
             assert!(matches!(at(bad, None), Err(Verdict::Unknown(_))), "{bad}");
         }
-        assert_eq!(at(NOW - 15_001, Some(Round(0))), Ok(()), "a quorum prevoted for it");
+        for locked in [NOW + 5_001, NOW - 15_001] {
+            assert_eq!(at(locked, Some(Round(0))), Ok(()), "a quorum prevoted for it");
+        }
         candidate.valid_round = None;
         for (time, earliest, is_good) in [
             (NOW + 6_000, NOW + 6_000, true),

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use alloy_primitives::Address;
+use ande_clock::now_ms;
 use ande_consensus_api::{Turn, Verdict};
 use ande_execution::FeeReport;
 use ande_fees::{Report, Settlement};
@@ -49,7 +50,8 @@ impl Chain {
     /// Resolves when a block could bring a report after the one that the chain has.
     pub(super) async fn wait_for_report(&self) {
         let mut reports = self.parts.reports.clone();
-        if reports.wait_for(|reports| self.due_report(reports).is_some()).await.is_err() {
+        let is_due = reports.wait_for(|reports| self.due_report(reports).is_some()).await.is_ok();
+        if !is_due || !self.rules_at(now_ms()).is_ok_and(|rules| rules.has_fees) {
             std::future::pending::<()>().await;
         }
     }
@@ -59,18 +61,9 @@ impl Chain {
         *self.proposed_report.lock() = Some((report.firstBlock, Instant::now()));
     }
 
-    /// Compares the report of a proposed block with this node's own reading of L1. This node may
+    /// Compares the report of a new block with this node's own reading of L1. This node may
     /// read the same report later, so a difference is `Unknown` and not `Invalid`.
-    pub(super) fn validate_report(
-        &self,
-        Settlement { report, payee, .. }: &Settlement,
-        proposer: Address,
-    ) -> Result<(), Verdict> {
-        if !payee.is_zero() && *payee != proposer {
-            return Err(Verdict::Invalid(format!(
-                "the closing call pays out {payee}, not the proposer"
-            )));
-        }
+    pub(super) fn validate_report(&self, report: &Report) -> Result<(), Verdict> {
         if self.parts.reports.borrow().known.contains(report) {
             return Ok(());
         }
@@ -80,4 +73,15 @@ impl Chain {
             report.nextBlock.saturating_sub(1)
         )))
     }
+}
+
+/// Checks that a closing call withdraws nobody's earnings but the proposer's.
+pub(super) fn check_payee(
+    Settlement { payee, .. }: &Settlement,
+    proposer: Address,
+) -> Result<(), Verdict> {
+    if payee.is_zero() || *payee == proposer {
+        return Ok(());
+    }
+    Err(Verdict::Invalid(format!("the closing call pays out {payee}, not the proposer")))
 }

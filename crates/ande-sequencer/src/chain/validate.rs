@@ -14,6 +14,7 @@ use ande_txpool::check_type;
 use super::{
     Chain, ChainParts, Ordering,
     candidate_rules::{check_candidate, check_time},
+    fee_reports::check_payee,
     forced_entries::check_outcomes,
     frame::BlockRules,
     ordering::{base_fee, validate_order},
@@ -50,27 +51,15 @@ impl Chain {
         }
         let config = &self.parts.config;
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
-        if stage == Stage::Candidate {
-            let time = candidate.block.header.timestamp_ms;
-            let earliest = earliest_after(tip.time_before(time), config.own_second);
-            check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
-            // If certified, such a block would permanently stop every execution client at this
-            // height.
-            if config.own_second && !tip.shares_seconds && time < earliest {
-                let reason = "the block is in its parent's second, but chain.block_time_ms is a second or \
-                     more on this node; set the same value on all validators";
-                return Err(Verdict::Invalid(reason.into()));
-            }
-        }
+        // Consensus passes on a block with a `valid_round` only after a polka. Honest validators have
+        // then checked it against their clocks, settings and L1 endpoints, and some may be locked on
+        // it. Repeating those checks here would let one faulty validator stall the chain.
+        let is_new = stage == Stage::Candidate && candidate.valid_round.is_none();
         let bytes = candidate.block.transactions.length();
+        if is_new {
+            self.check_locally(&tip, candidate, bytes)?;
+        }
         if stage == Stage::Candidate {
-            // The quorum of a certified block may have had larger batches than this node is configured for.
-            if bytes > config.max_block_bytes {
-                return Err(Verdict::Invalid(format!(
-                    "{bytes} bytes of transactions exceed the limit of {}",
-                    config.max_block_bytes
-                )));
-            }
             // Record the size first: the verdict may come after this node's own turn has begun.
             self.timely_bytes.lock().note_proposed(start.height, candidate.round, bytes);
         }
@@ -93,15 +82,21 @@ impl Chain {
             && rules.has_fees
             && let Some(ClosingCall { settlement: Some(settlement), .. }) = payload.closing_call()
         {
-            self.validate_report(&settlement, header.proposer)?;
+            check_payee(&settlement, header.proposer)?;
+            if is_new {
+                self.validate_report(&settlement.report)?;
+            }
         }
         let check = |forced| self.check_body(&tip, header, &payload, (rules, included), forced);
         let check =
             |forced| self.with_verified_senders(&tip, &candidate.block, move || check(forced));
         match stage {
-            Stage::Candidate => check(Some(stage)).await?,
-            Stage::Certified if config.audits_forced => self.audit(header, check).await?,
-            Stage::Certified => check(None).await?,
+            _ if is_new => check(Some(stage)).await?,
+            _ if config.audits_forced => self.audit(header, check).await?,
+            Stage::Candidate if self.has_read_forced(&tip, header).await? => {
+                check(Some(Stage::Certified)).await?;
+            }
+            _ => check(None).await?,
         }
         failpoint("validate-after-execute").await;
         self.store_candidate(candidate, stage)
@@ -109,6 +104,34 @@ impl Chain {
             .map_err(|error| Verdict::Unknown(with_causes(&error)))?;
         failpoint("validate-after-store").await;
         Ok(())
+    }
+
+    /// Compares a new block with this node's clock and settings. The verdict is never `Invalid`, which
+    /// consensus would remember even if a quorum with other settings prevotes for the block.
+    fn check_locally(&self, tip: &Tip, candidate: &Candidate, bytes: usize) -> Result<(), Verdict> {
+        let (config, time) = (&self.parts.config, candidate.block.header.timestamp_ms);
+        let earliest = earliest_after(tip.time_before(time), config.own_second);
+        check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
+        // If certified, such a block would permanently stop every execution client at this height.
+        if config.own_second && !tip.shares_seconds && time < earliest {
+            let reason = "the block is in its parent's second, but chain.block_time_ms is a second or \
+                 more on this node; set the same value on all validators";
+            return Err(Verdict::Unknown(reason.into()));
+        }
+        if bytes > config.max_block_bytes {
+            return Err(Verdict::Unknown(format!(
+                "{bytes} bytes of transactions exceed the limit of {}",
+                config.max_block_bytes
+            )));
+        }
+        Ok(())
+    }
+
+    /// Whether this node has read from L1 all forced transactions that a block consumes.
+    async fn has_read_forced(&self, tip: &Tip, header: &Header) -> Result<bool, Verdict> {
+        let read = self.parts.store.forced_end().await;
+        let read = read.map_err(|error| Verdict::Unknown(with_causes(&error)))?;
+        Ok(header.forced_up_to <= read.up_to.max(tip.forced.up_to))
     }
 
     /// Validates a certified block against the forced queue. If the block is valid only as long as
@@ -202,7 +225,7 @@ impl Chain {
     }
 
     /// Executes the payload of a block on the tip. `Err` is the verdict to return. `forced` is
-    /// `None` for a certified block, whose forced transaction outcomes are taken from its header.
+    /// `None` if a quorum vouches for the forced transaction outcomes in the header.
     pub(super) async fn execute(
         &self,
         tip: &Tip,

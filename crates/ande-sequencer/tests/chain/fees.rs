@@ -12,6 +12,7 @@ use tempfile::TempDir;
 use crate::{
     fixture::{Admit as _, GWEI, Node, TIPS, candidate, certify, key, wallet},
     forced::{final_on, now, queue_of, reason, verdict_on},
+    locked::{assert_needs_polka, verdict_after_polka},
 };
 
 async fn node() -> (Node, TempDir) {
@@ -64,7 +65,7 @@ async fn a_block_has_forced_transactions_then_those_by_tip_then_the_closing_call
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_validator_votes_only_for_a_report_that_it_has_read() {
+async fn a_validator_votes_only_for_a_report_that_it_has_read_or_that_has_a_polka() {
     let ((a, _a), (b, _b)) = (node().await, node().await);
     confirm(&a, report(9), key().address());
     let (start, block) = a.build(Round(0)).await;
@@ -72,17 +73,7 @@ async fn a_validator_votes_only_for_a_report_that_it_has_read() {
     // The range is not final for the validator, or the proposer has forged a refund.
     for known in [vec![], vec![report(1)]] {
         b.reports.send_replace(NextReports { known, confirmed: None });
-        // Verdicts are cached, so a proposer must not get one by claiming an earlier round.
-        let again = ande_consensus_api::Candidate {
-            valid_round: Some(Round(0)),
-            ..candidate(block.clone(), Round(1))
-        };
-        for verdict in
-            [verdict_on(&b, &start, block.clone()).await, b.chain.validate(&start, &again).await]
-        {
-            let (is_invalid, reason) = reason(verdict);
-            assert!(!is_invalid && reason.contains("report for L1 blocks 32 to 63"), "{reason}");
-        }
+        assert_needs_polka(&b, &start, block.clone(), "report for L1 blocks 32 to 63").await;
     }
     assert_eq!(b.chain.adopt(&start, &candidate(block.clone(), Round(0))).await, Verdict::Valid);
     confirm(&b, report(9), Address::ZERO);
@@ -91,8 +82,11 @@ async fn a_validator_votes_only_for_a_report_that_it_has_read() {
     let (thief, _dir) = node().await;
     confirm(&thief, report(9), TIPS);
     let (start, block) = thief.build(Round(0)).await;
-    let (is_invalid, reason) = reason(verdict_on(&b, &start, block).await);
-    assert!(is_invalid && reason.contains("not the proposer"), "{reason}");
+    let new = verdict_on(&b, &start, block.clone()).await;
+    for verdict in [new, verdict_after_polka(&b, &start, block).await] {
+        let (is_invalid, reason) = reason(verdict);
+        assert!(is_invalid && reason.contains("not the proposer"), "{reason}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -112,6 +106,15 @@ async fn a_report_starts_a_block_and_cannot_stall_the_chain() {
     node.chain.commit(certify(plain, Round(2))).await.unwrap();
     assert!(!has_work().await);
     assert_eq!(report_in(&node.decide().await.block), None, "the next try waits");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_confirmed_report_starts_no_block_while_fees_are_off() {
+    let dir = tempfile::tempdir().unwrap();
+    let node = Node::evm_with_sets(dir.path()).await;
+    confirm(&node, report(9), Address::ZERO);
+    let parent = node.chain.start_height().await.unwrap().parent;
+    assert!(node.chain.work(&parent).now_or_never().is_none());
 }
 
 #[tokio::test(flavor = "multi_thread")]

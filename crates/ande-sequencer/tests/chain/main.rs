@@ -13,6 +13,7 @@ mod full_pool;
 mod gossip;
 mod intake;
 mod lists;
+mod locked;
 mod mutated_transactions;
 mod none;
 mod senders;
