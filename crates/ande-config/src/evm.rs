@@ -4,15 +4,15 @@ use ande_execution::state::StateOptions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::checker::Checker;
+use super::{chain::ExecutorConfig, checker::Checker};
 
 /// `[evm]`
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RawEvm {
-    /// Pruning mode. `"full"` keeps all blocks and receipts, and the state of the last
-    /// `history_blocks` blocks. `"archive"` makes an archive node, which also keeps every
-    /// historical state that it has. A number, at least 1024, keeps only that many recent blocks
+    /// Pruning mode. `"full"` keeps all blocks, the receipts that `receipt_blocks` names, and the
+    /// state of the last `history_blocks` blocks. `"archive"` makes an archive node, which keeps every
+    /// receipt and historical state that it has. A number, at least 1024, keeps only that many recent blocks
     /// with their receipts and state. Requests for pruned blocks fail with code 4444,
     /// `pruned history unavailable`. Blocks that are not final on L1 are never pruned.
     pub history: History,
@@ -20,8 +20,9 @@ pub struct RawEvm {
     /// key.
     pub history_blocks: u64,
     /// Number of blocks below the head whose receipts and logs can be queried. It must be at least
-    /// `history_blocks`. By default the node keeps all receipts. Requests for pruned receipts fail
-    /// with code 4444, `pruned history unavailable`. This key does not prune blocks or
+    /// `history_blocks`. By default a node keeps all receipts, but a validator that starts with an
+    /// empty data directory and has no execution client keeps the newest 32 GiB. Requests for pruned
+    /// receipts fail with code 4444, `pruned history unavailable`. This key does not prune blocks or
     /// transactions.
     pub receipt_blocks: Option<u64>,
     /// Number of recent blocks for which `eth_getProof` is fast. The state changes of these blocks
@@ -62,7 +63,7 @@ impl History {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum NamedHistory {
-    /// Keeps all blocks and receipts.
+    /// Keeps all blocks.
     Full,
     /// Keeps all blocks, receipts and historical states.
     Archive,
@@ -70,6 +71,22 @@ pub enum NamedHistory {
 
 /// Minimum retention. Other nodes need this many blocks to state sync from this node.
 const MIN_BLOCKS: u64 = 1_024;
+
+/// The size of the receipts that a validator keeps by default.
+const VALIDATOR_RECEIPT_BYTES: u64 = 32 << 30;
+
+impl RawEvm {
+    /// Limits the size of the receipts, unless the operator has chosen how many to keep. Logs are
+    /// cheap, and full disks on all validators would stop the chain.
+    pub(super) fn limit_receipts(&self, executor: &mut ExecutorConfig) {
+        if let ExecutorConfig::Evm { kept, .. } = executor
+            && self.history == History::Named(NamedHistory::Full)
+            && self.receipt_blocks.is_none()
+        {
+            kept.receipt_bytes = Some(VALIDATOR_RECEIPT_BYTES);
+        }
+    }
+}
 
 impl Default for RawEvm {
     fn default() -> Self {
@@ -120,10 +137,35 @@ impl Checker {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::checker::{ConfigProblems, checked};
+    use crate::{
+        NodeConfig, RawConfig,
+        checker::{ConfigProblems, checked},
+        usable,
+    };
 
     fn check(text: &str) -> Result<StateOptions, ConfigProblems> {
         checked(None, |checker| checker.evm(&toml::from_str(text).unwrap()))
+    }
+
+    #[test]
+    fn only_a_validator_that_has_not_chosen_a_retention_limits_its_receipts() {
+        let limit = |change: fn(&mut RawConfig)| {
+            let mut raw = usable();
+            change(&mut raw);
+            match NodeConfig::check(raw, "/".as_ref(), None).unwrap().chain.executor {
+                ExecutorConfig::Evm { kept, .. } => kept.receipt_bytes,
+                ExecutorConfig::None => panic!("no EVM"),
+            }
+        };
+        assert_eq!(limit(|_| ()), Some(32 << 30));
+        assert_eq!(limit(|raw| (raw.keys, raw.p2p) = <_>::default()), None, "a follower");
+        assert_eq!(limit(|raw| raw.evm.receipt_blocks = Some(1_000_000_000)), None);
+        assert_eq!(limit(|raw| raw.evm.history = History::Named(NamedHistory::Archive)), None);
+        let with_client = |raw: &mut RawConfig| {
+            let section = "url = 'http://127.0.0.1:8551'\njwt_secret = 'jwt.hex'";
+            raw.execution_client = Some(toml::from_str(section).unwrap());
+        };
+        assert_eq!(limit(with_client), None);
     }
 
     #[test]

@@ -215,7 +215,7 @@ impl NodeConfig {
             );
         }
         let mode = raw.mode.unwrap_or(Mode::Contract);
-        let chain = c.chain(raw.chain, &raw.evm);
+        let mut chain = c.chain(raw.chain, &raw.evm);
         let has_client = raw.execution_client.is_some();
         let timeouts = c.consensus(&raw.consensus, chain.block_time, mode, has_client);
         let settles = mode == Mode::Contract || raw.l1.is_given();
@@ -232,6 +232,10 @@ impl NodeConfig {
         let later_contract = c.later_contract(first_height, &l1, &mut clusters);
         let domain = l1.domain(chain.l2_chain_id);
         let keys = c.keys(raw.keys, raw.signer);
+        // An execution client that has lost blocks is resynced from the receipts.
+        if keys.validator.is_some() && !has_client {
+            raw.evm.limit_receipts(&mut chain.executor);
+        }
         let p2p = c.p2p(raw.p2p, keys.validator.is_none());
         let mut batcher = c.batcher(&raw.batcher, settles, raw.celestia.is_some());
         if settles && keys.validator.is_some() && !batcher.enabled {

@@ -35,6 +35,8 @@ pub(super) const HEAD: &[u8] = b"head";
 pub(super) const GENESIS: &[u8] = b"genesis";
 pub(super) const OLDEST: &[u8] = b"oldest";
 pub(super) const OLDEST_RECEIPTS: &[u8] = b"oldest receipts";
+/// The size of the stored receipts. Only a store that limits that size has this key.
+pub(super) const RECEIPT_BYTES: &[u8] = b"receipt bytes";
 /// Present while the subtrie hashes are being computed.
 const UNFINISHED: &[u8] = b"unfinished";
 const FORMAT_KEY: &[u8] = b"format";

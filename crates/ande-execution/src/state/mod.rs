@@ -45,6 +45,7 @@ mod parallel;
 mod prefetch;
 mod prepared;
 mod proof;
+mod receipt_retention;
 mod rewind;
 mod shared;
 mod store;

@@ -7,6 +7,9 @@ pub struct StateOptions {
     pub history_blocks: u64,
     /// Blocks behind the newest durable one whose receipts can be read; none keeps all.
     pub receipt_blocks: Option<u64>,
+    /// Size of all receipts above which the oldest are pruned, unless a kept state needs them. It
+    /// does not apply to a store that had receipts before it first ran with this limit.
+    pub receipt_bytes: Option<u64>,
     /// Number of newest states, the head included, whose tries stay in memory. At least 1.
     pub recent: usize,
     /// Blocks that may wait for the disk before [`StateStore::apply`](super::StateStore::apply)
@@ -24,6 +27,7 @@ impl Default for StateOptions {
         Self {
             history_blocks: 10_000,
             receipt_blocks: None,
+            receipt_bytes: None,
             recent: 64,
             queue: 16,
             state_bytes: 256 << 20,

@@ -8,6 +8,7 @@ use super::{
     codec::{Table, get_old_account, get_slot, put_block, slot_key},
     disk::{Disk, HEAD, missing},
     historic_trie::AccessedKeys,
+    receipt_retention::uncount_receipts,
     world::World,
     writer::{put_changes, remove_history},
 };
@@ -65,6 +66,7 @@ fn step(disk: &Arc<Disk>, from: u64, to: u64) -> Result<(), StateError> {
     let mut batch = disk.batch();
     put_changes(&mut batch, &before, &after, &deltas.into());
     remove_history(&view, &mut batch, to + 1..=from)?;
+    uncount_receipts(&view, &mut batch, to + 1..from + 1)?;
     for block in to + 1..=from {
         for table in [Table::Receipts, Table::Blocks] {
             batch.remove(table, &block.to_be_bytes());

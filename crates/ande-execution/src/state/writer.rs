@@ -12,14 +12,15 @@ use ande_parallel::Pieces;
 use parking_lot::{Condvar, Mutex};
 
 use super::{
-    BLOCK_HASHES, BlockMeta, StateError, StateOptions,
+    BlockMeta, StateError, StateOptions,
     build::put,
     codec::{
         ChangedKeys, Table, history_key, put_account, put_block, put_old_account, put_slot,
         slot_key,
     },
     delta::AccountDelta,
-    disk::{Batch, Disk, DiskView, HEAD, OLDEST, OLDEST_RECEIPTS, missing},
+    disk::{Batch, Disk, DiskView, HEAD, OLDEST, missing},
+    receipt_retention::prune_receipts,
     subtrie_diff::changed_subtries,
     subtries::Prefix,
     world::World,
@@ -180,7 +181,7 @@ pub(super) fn write_blocks(
         let mut batch = disk.batch_for(ENTRIES_PER_ACCOUNT * job.deltas.count());
         put_state(&mut batch, job);
         put_history(&mut batch, job);
-        prune(disk, &mut batch, job.meta.number, options, kept_from)?;
+        prune(disk, &mut batch, job, options, kept_from)?;
         failpoint_blocking("state-before-commit");
         batch.commit()?;
         job.written.get_or_init(|| Arc::new(disk.view()));
@@ -264,42 +265,28 @@ fn put_history(batch: &mut Batch<'_>, job: &Job) {
 
 /// Maximum number of old blocks that each new block prunes. Above one, so that pruning catches up
 /// after retention is shortened, and small, so that no write takes long.
-const PRUNED_AT_ONCE: u64 = 4;
+pub(super) const PRUNED_AT_ONCE: u64 = 4;
 
-/// Prunes the history and receipts that block `number` moves out of retention, in that block's
+/// Prunes the history and receipts that the block of `job` moves out of retention, in that block's
 /// batch.
 fn prune(
     disk: &Arc<Disk>,
     batch: &mut Batch<'_>,
-    number: u64,
+    job: &Job,
     options: &StateOptions,
     kept_from: u64,
 ) -> Result<(), StateError> {
-    let view = disk.view();
+    let (view, number) = (disk.view(), job.meta.number);
     let oldest = view.oldest()?;
     // The keys of this block itself are not on disk yet.
     let wanted = number.saturating_sub(options.history_blocks).min(number.saturating_sub(1));
     let new = wanted.min(kept_from).min(oldest.saturating_add(PRUNED_AT_ONCE));
-    let oldest_receipts = view.oldest_receipts()?;
-    let wanted = options.receipt_blocks.map_or(0, |kept| number.saturating_sub(kept));
-    let new_receipts = wanted.min(kept_from).min(oldest_receipts.saturating_add(PRUNED_AT_ONCE));
-    if new <= oldest && new_receipts <= oldest_receipts {
-        return Ok(());
-    }
-    failpoint_blocking("state-before-prune");
+    prune_receipts(&view, batch, job, options, kept_from)?;
     if new > oldest {
+        failpoint_blocking("state-before-prune");
         prune_history(&view, batch, oldest, new)?;
+        failpoint_blocking("state-after-prune");
     }
-    if new_receipts > oldest_receipts {
-        for block in oldest_receipts..new_receipts {
-            batch.remove(Table::Receipts, &block.to_be_bytes());
-            if let Some(forgotten) = block.checked_sub(BLOCK_HASHES).filter(|it| *it > 0) {
-                batch.remove(Table::Blocks, &forgotten.to_be_bytes());
-            }
-        }
-        batch.put(Table::Meta, OLDEST_RECEIPTS, new_receipts.to_be_bytes());
-    }
-    failpoint_blocking("state-after-prune");
     Ok(())
 }
 

@@ -585,3 +585,40 @@ fn blocks_with_many_changes_have_the_same_roots() {
     drop(store);
     assert_eq!(StateStore::open(dir.path(), options()).unwrap().head(), Some(head));
 }
+
+#[test]
+fn a_size_limit_prunes_the_oldest_receipts_of_a_new_store_only() {
+    let limited = StateOptions { history_blocks: 3, receipt_bytes: Some(1_000), ..options() };
+    // Adds blocks with receipts of one size, and returns the oldest block with receipts.
+    let grow = |store: &StateStore, blocks: u64, bytes: usize| {
+        for _ in 0..blocks {
+            let (head, prepared) = (store.head().unwrap(), store.prepare(<_>::default()).unwrap());
+            let meta = BlockMeta { number: head.number + 1, ..head };
+            store.apply(meta, prepared, vec![7; bytes].into()).unwrap();
+        }
+        store.flush().unwrap();
+        store.retention().unwrap().oldest_receipts
+    };
+    let create = |options: StateOptions| {
+        let dir = tempfile::tempdir().unwrap();
+        let store = StateStore::open(dir.path(), options).unwrap();
+        genesis(&store, &mut Model::default(), &mut Random(3));
+        (store, dir)
+    };
+    let (store, dir) = create(limited.clone());
+    assert_eq!(grow(&store, 100, 10), 1, "the receipts fit");
+    assert_eq!(grow(&store, 2, 250), 51, "two large blocks displace fifty small ones");
+    drop(store);
+    StateStore::rewind(dir.path(), &limited, 100).unwrap();
+    let store = StateStore::open(dir.path(), limited.clone()).unwrap();
+    assert_eq!(grow(&store, 50, 10), 51, "blocks that were rolled back do not count");
+    assert_eq!(grow(&store, 10, 2_000), 156, "the kept states need their receipts");
+    store.keep_from(158);
+    assert_eq!(grow(&store, 10, 2_000), 158, "the bridge's exit needs these");
+
+    let (store, dir) = create(StateOptions { receipt_bytes: None, ..limited.clone() });
+    grow(&store, 5, 10);
+    drop(store);
+    let store = StateStore::open(dir.path(), limited).unwrap();
+    assert_eq!(grow(&store, 20, 2_000), 1, "an upgrade deletes nothing");
+}

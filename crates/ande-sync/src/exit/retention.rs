@@ -57,13 +57,13 @@ impl ExitRetention {
     pub(crate) async fn advance(&mut self, settled: Height) -> Result<Height, SyncError> {
         self.read_if_due().await;
         let mut kept = kept_height(&self.store, &self.evm, self.l1.is_some()).await?;
+        let below = self.exit.unwrap_or(kept.0).min(settled.0).min(self.evm.head().number);
+        // A withdrawal can be claimed without an exit too, and its proof needs the message.
+        if self.evm.bridge().is_some() {
+            self.store_messages(below).await?;
+        }
         if let Some(exit) = self.exit {
-            let height = match exit {
-                NO_EXIT => NO_EXIT,
-                exit => {
-                    self.store_messages(exit.min(settled.0).min(self.evm.head().number)).await?
-                }
-            };
+            let height = if exit == NO_EXIT { NO_EXIT } else { below };
             if height != kept.0 {
                 self.store.put_meta(KEPT_HEIGHT, &height.to_be_bytes()).await?;
                 kept = Height(height);
@@ -74,14 +74,14 @@ impl ExitRetention {
         Ok(kept)
     }
 
-    /// Stores the messages of the blocks before `below`, and returns `below`.
-    async fn store_messages(&self, below: u64) -> Result<u64, SyncError> {
+    /// Stores the messages of the blocks before `below`.
+    async fn store_messages(&self, below: u64) -> Result<(), SyncError> {
         let first = stored_number(&self.store, NEXT_MESSAGE).await?.unwrap_or(0);
         let next = store_before(&self.store, &self.evm, first, below).await?;
         if next != first {
             self.store.put_meta(NEXT_MESSAGE, &next.to_be_bytes()).await?;
         }
-        Ok(below)
+        Ok(())
     }
 
     async fn read_if_due(&mut self) {

@@ -236,3 +236,19 @@ async fn pruning_follows_the_exit_state_and_ignores_a_bridge_without_one() {
     let ahead = ExitState::open(&config, Height(11), |_| ()).await;
     assert!(matches!(ahead, Err(ExitStateError::Behind(Height(10)))));
 }
+
+#[tokio::test]
+async fn withdrawals_outlive_their_receipts_on_a_bridge_without_an_exit() {
+    let (dir, anvil) = (tempfile::tempdir().unwrap(), Anvil::start().await);
+    set_bridge(&anvil, RELEASED, AndeBridge::hasMovedCall::SELECTOR, 0).await;
+    let mut node = Node::start(&configure(dir.path(), &anvil)).await;
+    node.grow(5).await;
+    assert_eq!(node.advance().await, 5);
+    node.grow(10).await;
+    assert_eq!(node.oldest().1, 5);
+    for number in 0..4 {
+        let stored = ande_l1::stored_withdrawal(&node.store, number).await.unwrap();
+        assert_eq!(stored.map(|message| message.amount), Some(U256::from(number + 1)));
+    }
+    node.stop().await;
+}
