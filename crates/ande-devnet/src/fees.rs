@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr};
 
 use alloy::primitives::{Address, utils::parse_units};
 use ande_execution::EvmGenesis;
-use ande_fees::{AndeFees, FUND};
+use ande_fees::{AndeFees, FEE_RULES_VERSION, FUND};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -79,7 +79,8 @@ impl Fees {
     }
 
     /// Applies the policy to the text of a new chain's genesis. With [`Fees::L1`], the genesis gets
-    /// the fund's code and a low first base fee, and `schedule` becomes `config.fees`.
+    /// the fund's code and a low first base fee, and `schedule` becomes `config.fees`, under the
+    /// newest version of the rules.
     ///
     /// # Errors
     /// The text is not a genesis, or the chain lacks something that fees need.
@@ -89,6 +90,9 @@ impl Fees {
             Self::L1 => {
                 add_fund(&mut genesis)?;
                 genesis["config"]["fees"] = schedule.clone();
+                if let Some(first) = genesis["config"]["fees"].get_mut(0) {
+                    first["version"] = FEE_RULES_VERSION.into();
+                }
                 if before.header().base_fee_per_gas > Some(MAX_FIRST_BASE_FEE) {
                     genesis["baseFeePerGas"] = format!("{MAX_FIRST_BASE_FEE:#x}").into();
                 }

@@ -2,6 +2,8 @@
 
 use alloy_primitives::{Address, U256, address};
 
+use crate::FeeParams;
+
 pub use bindings::AndeFees;
 
 #[allow(missing_docs, missing_debug_implementations, clippy::all, clippy::pedantic)]
@@ -68,6 +70,15 @@ impl FundState {
         let [next_block, height, recorded_at, attested_at] = slot(3)?.into_limbs();
         let cursor = Cursor { next_block, height, recorded_at, attested_at };
         Ok(Self { excess_ms, closed_at, current, announced, cursor })
+    }
+
+    /// Forgets the cursor if no report has brought prices since fees were switched on again, so that
+    /// the next report may begin anywhere (rule F6). The time of the announced costs decides, because
+    /// no report can forge it.
+    #[must_use]
+    pub fn under(self, params: &FeeParams) -> Self {
+        let starts_afresh = params.version >= 2 && self.announced.from < params.resumed_at;
+        Self { cursor: if starts_afresh { Cursor::default() } else { self.cursor }, ..self }
     }
 }
 

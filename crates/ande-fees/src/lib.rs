@@ -23,6 +23,6 @@ pub use fund::{
     AndeFees::{self, Closing, Refund, Report, Settlement},
     Costs, Cursor, FUND, FundState,
 };
-pub use params::FeeParams;
+pub use params::{FEE_RULES_VERSION, FeeParams};
 pub use pricing::{Pricing, Tally};
 pub use schedule::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT, step_gas_limit};

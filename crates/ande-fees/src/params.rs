@@ -9,10 +9,21 @@ const GWEI: u64 = 1_000_000_000;
 /// The longest wait of a batch that keeps its forced transactions within their deadline.
 const MAX_IDLE_INTERVAL_MS: u64 = 1_200_000;
 
+/// The version of the fee rules that new chains get.
+pub const FEE_RULES_VERSION: u64 = 2;
+
 /// One entry of `config.fees` in the genesis file. Amounts are in wei.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct FeeParams {
+    /// The version of the rules (rule F16). It is 1 until an entry names another, because the blocks
+    /// of a chain must keep the rules under which they were made.
+    #[serde(deserialize_with = "number")]
+    pub version: u64,
+    /// The time at which fees were last switched on again, or zero if they were never switched off.
+    /// It follows from the earlier entries.
+    #[serde(skip)]
+    pub resumed_at: u64,
     /// The lowest price per gas, which is the price of state.
     #[serde(deserialize_with = "number")]
     pub min_fee: u64,
@@ -22,7 +33,7 @@ pub struct FeeParams {
     /// The gas per second above which the floor rises.
     #[serde(deserialize_with = "number")]
     pub gas_target: u64,
-    /// The transaction bytes per second above which the floor rises.
+    /// The transaction bytes per second above which the floor rises. A byte of logs counts half.
     #[serde(deserialize_with = "number")]
     pub byte_target: u64,
     /// The seconds of excess load that double the floor.
@@ -50,6 +61,8 @@ pub struct FeeParams {
 impl Default for FeeParams {
     fn default() -> Self {
         Self {
+            version: 1,
+            resumed_at: 0,
             min_fee: GWEI / 100,
             batch_gas: 15_000_000,
             gas_target: 10_000_000,
@@ -68,7 +81,8 @@ impl Default for FeeParams {
 impl FeeParams {
     /// Names the first parameter that is out of its range.
     pub(crate) fn check(&self) -> Result<(), String> {
-        let ranges: [(&str, u64, RangeInclusive<u64>); 9] = [
+        let ranges: [(&str, u64, RangeInclusive<u64>); 10] = [
+            ("version", self.version, 1..=FEE_RULES_VERSION),
             ("minFee", self.min_fee, 1..=10_000 * GWEI),
             ("batchGas", self.batch_gas, 21_000..=1_000_000_000),
             ("gasTarget", self.gas_target, 100_000..=1_000_000_000_000),
@@ -95,7 +109,9 @@ impl FeeParams {
         let numbers =
             first.into_iter().chain([idle_interval_ms, report_blocks, notice, max_l1_tip]);
         let rest = self.reserve.to_be_bytes().into_iter().chain(self.surplus_to.into_array());
-        numbers.flat_map(u64::to_be_bytes).chain(rest).collect()
+        // Nodes have stored the hashes of version 1, which do not cover the version.
+        let version = Some(self.version).filter(|version| *version > 1);
+        numbers.chain(version).flat_map(u64::to_be_bytes).chain(rest).collect()
     }
 }
 

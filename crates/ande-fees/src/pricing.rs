@@ -78,6 +78,7 @@ pub struct Tally {
     gas: u64,
     /// Four for each byte, and one for each zero byte.
     quarter_bytes: u64,
+    log_bytes: u64,
     kept: u128,
 }
 
@@ -85,7 +86,7 @@ impl Tally {
     /// Begins a block with these prices.
     #[must_use]
     pub const fn new(pricing: Pricing) -> Self {
-        Self { pricing, gas: 0, quarter_bytes: 0, kept: 0 }
+        Self { pricing, gas: 0, quarter_bytes: 0, log_bytes: 0, kept: 0 }
     }
 
     /// Adds a mempool transaction with its effective tip and the gas that it used.
@@ -94,6 +95,13 @@ impl Tally {
         self.gas = self.gas.saturating_add(gas);
         let zeros = raw.iter().filter(|byte| **byte == 0).count();
         self.quarter_bytes += (4 * raw.len() - 3 * zeros) as u64;
+    }
+
+    /// Adds the size of a mempool transaction's logs, which are congestion from version 2 on.
+    pub const fn add_logs(&mut self, bytes: usize) {
+        if self.pricing.params.version >= 2 {
+            self.log_bytes += bytes as u64;
+        }
     }
 
     /// Adds a forced transaction. It causes no congestion, because it need not pay the floor (rule
@@ -108,7 +116,7 @@ impl Tally {
     pub fn closing(&self, recipient: Address) -> Closing {
         let Pricing { params, price, excess_ms, .. } = self.pricing;
         let by_gas = self.gas.saturating_mul(1_000) / params.gas_target;
-        let by_bytes = self.quarter_bytes * 250 / params.byte_target;
+        let by_bytes = self.quarter_bytes.max(2 * self.log_bytes) * 250 / params.byte_target;
         let excess = excess_ms.saturating_add(by_gas.max(by_bytes)).min(max_excess_ms(&params));
         let priced = price * u128::from(self.gas);
         Closing { recipient, gas: self.gas, excess, kept: self.kept, priced }

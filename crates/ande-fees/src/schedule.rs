@@ -22,6 +22,8 @@ const MAX_TIME: u64 = 1_000_000_000_000;
 pub struct FeeSchedule {
     /// `None` switches fees off.
     fees: Arc<BTreeMap<u64, Option<FeeParams>>>,
+    /// The keys that each entry resets to their defaults by omitting them.
+    resets: Arc<BTreeMap<u64, Vec<String>>>,
     gas_limits: Arc<BTreeMap<u64, u64>>,
 }
 
@@ -38,16 +40,28 @@ impl FeeSchedule {
     /// # Errors
     /// The first entry that is invalid, with the reason.
     pub fn with_fees(self, list: &Value, begins: u64) -> Result<Self, String> {
-        let fees = entries(list, begins, |mut entry| match entry.remove("enabled") {
-            Some(Value::Bool(false)) if entry.is_empty() => Ok(None),
-            Some(Value::Bool(false)) => Err("an entry that is not enabled has only a time".into()),
-            None | Some(Value::Bool(true)) => {
-                let params = FeeParams::deserialize(entry).map_err(|error| error.to_string())?;
-                params.check().map(|()| Some(params))
+        let (mut earlier, mut resets) = (Map::new(), BTreeMap::new());
+        let (mut is_interrupted, mut resumed_at) = (false, 0);
+        let fees = entries(list, begins, |time, mut entry| {
+            if !is_enabled(&mut entry)? {
+                is_interrupted = !resets.is_empty();
+                return Ok(None);
             }
-            Some(other) => Err(format!("enabled is {other}; use true or false")),
+            if std::mem::take(&mut is_interrupted) {
+                resumed_at = time;
+            }
+            let mut omitted = std::mem::take(&mut earlier);
+            omitted.retain(|key, _| !entry.contains_key(key));
+            let inheriting: Map<_, _> = omitted.clone().into_iter().chain(entry.clone()).collect();
+            if params_of(&inheriting)?.version >= 2 {
+                (entry, omitted) = (inheriting, Map::new());
+            }
+            omitted.retain(|key, value| !is_default(key, value));
+            resets.insert(time, omitted.keys().cloned().collect());
+            earlier = entry;
+            Ok(Some(FeeParams { resumed_at, ..params_of(&earlier)? }))
         })?;
-        Ok(Self { fees: Arc::new(fees), ..self })
+        Ok(Self { fees: Arc::new(fees), resets: Arc::new(resets), ..self })
     }
 
     /// Adds `config.gasLimits`. `begins` is the timestamp of block 0.
@@ -56,7 +70,7 @@ impl FeeSchedule {
     /// The first entry that is invalid, with the reason.
     pub fn with_gas_limits(self, list: &Value, begins: u64) -> Result<Self, String> {
         let (least, most) = (MIN_SCHEDULED_GAS_LIMIT, MAX_SCHEDULED_GAS_LIMIT);
-        let gas_limits = entries(list, begins, |entry| {
+        let gas_limits = entries(list, begins, |_, entry| {
             let entry = GasLimitEntry::deserialize(entry).map_err(|error| error.to_string())?;
             match entry.gas_limit {
                 limit if (least..=most).contains(&limit) => Ok(limit),
@@ -75,6 +89,13 @@ impl FeeSchedule {
     /// Returns the times and parameters of the entries that have fees on.
     pub fn enabled(&self) -> impl Iterator<Item = (u64, &FeeParams)> {
         self.fees.iter().filter_map(|(time, params)| Some((*time, params.as_ref()?)))
+    }
+
+    /// Returns the keys that the entry with this time resets to their defaults by omitting them. Only
+    /// version 1 does that.
+    #[must_use]
+    pub fn reset_keys(&self, time: u64) -> &[String] {
+        self.resets.get(&time).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the gas limit towards which a block with this timestamp moves.
@@ -103,6 +124,25 @@ pub fn step_gas_limit(parent: u64, target: u64) -> u64 {
     target.clamp(parent - step, parent.saturating_add(step))
 }
 
+/// Takes the key `enabled` out of an entry of `config.fees`.
+fn is_enabled(entry: &mut Map<String, Value>) -> Result<bool, String> {
+    match entry.remove("enabled") {
+        Some(Value::Bool(false)) if entry.is_empty() => Ok(false),
+        Some(Value::Bool(false)) => Err("an entry that is not enabled has only a time".into()),
+        None | Some(Value::Bool(true)) => Ok(true),
+        Some(other) => Err(format!("enabled is {other}; use true or false")),
+    }
+}
+
+fn params_of(entry: &Map<String, Value>) -> Result<FeeParams, String> {
+    let params = FeeParams::deserialize(entry).map_err(|error| error.to_string())?;
+    params.check().map(|()| params)
+}
+
+fn is_default(key: &str, value: &Value) -> bool {
+    params_of(&Map::from_iter([(key.to_owned(), value.clone())])) == Ok(FeeParams::default())
+}
+
 fn change(time: u64, content: &[u8]) -> (String, u64) {
     (hex::encode(&keccak256([&time.to_be_bytes(), content].concat())[..6]), time)
 }
@@ -112,7 +152,7 @@ fn change(time: u64, content: &[u8]) -> (String, u64) {
 fn entries<T>(
     list: &Value,
     begins: u64,
-    read: impl Fn(Map<String, Value>) -> Result<T, String>,
+    mut read: impl FnMut(u64, Map<String, Value>) -> Result<T, String>,
 ) -> Result<BTreeMap<u64, T>, String> {
     let list = Vec::<Map<String, Value>>::deserialize(list)
         .map_err(|_| r#"write a list of objects, such as [{"time": 0, ...}]"#)?;
@@ -129,7 +169,7 @@ fn entries<T>(
         if entries.last_key_value().is_some_and(|(last, _)| *last >= time) {
             return Err(wrong("its time must be later than that of the entry before".into()));
         }
-        entries.insert(time, read(entry).map_err(wrong)?);
+        entries.insert(time, read(time, entry).map_err(wrong)?);
     }
     Ok(entries)
 }
@@ -146,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn each_entry_applies_from_its_time_and_has_its_own_defaults() {
+    fn each_entry_applies_from_its_time_and_has_its_own_defaults_in_version_1() {
         let schedule = fees(&json!([
             { "time": 100, "minFee": "0x10", "reserve": "30000000000000000000" },
             { "time": "200", "batchGas": 1_000_000 },
@@ -157,6 +197,28 @@ mod tests {
         let second = FeeParams { batch_gas: 1_000_000, ..FeeParams::default() };
         let at = [99, 100, 199, 200, 300].map(|time| schedule.at(time).copied());
         assert_eq!(at, [None, Some(first), Some(first), Some(second), None]);
+        assert_eq!(schedule.reset_keys(200), ["minFee", "reserve"]);
+    }
+
+    #[test]
+    fn from_version_2_on_an_entry_keeps_the_keys_that_it_omits() {
+        let schedule = fees(&json!([
+            { "time": 0, "batchGas": 1_000_000, "doubling": 120 },
+            { "time": 100, "surplusTo": crate::FUND },
+            { "time": 200, "version": 2, "notice": 5 },
+            { "time": 300, "minFee": 7 },
+            { "time": 400, "enabled": false },
+            { "time": 500 },
+            { "time": 600, "notice": 6 },
+        ]))
+        .unwrap();
+        let old = FeeParams { surplus_to: crate::FUND, ..FeeParams::default() };
+        let kept = FeeParams { version: 2, notice: 5, min_fee: 7, ..old };
+        let resumed = FeeParams { resumed_at: 500, ..kept };
+        let at = [100, 300, 500, 600].map(|time| *schedule.at(time).unwrap());
+        assert_eq!(at, [old, kept, resumed, FeeParams { notice: 6, ..resumed }]);
+        assert_eq!(schedule.reset_keys(100), ["batchGas"]);
+        assert!([200, 300, 500].iter().all(|time| schedule.reset_keys(*time).is_empty()));
     }
 
     #[test]
@@ -167,6 +229,8 @@ mod tests {
             (json!([{ "time": 1_800_000_000_000_u64 }]), "in Unix seconds"),
             (json!([{ "time": 70 }, { "time": 70 }]), "entry 2: its time must be later"),
             (json!([{ "time": 0, "minfee": 1 }]), "unknown field `minfee`, expected one of"),
+            (json!([{ "time": 0, "version": 3 }]), "version is 3; use 1 to 2"),
+            (json!([{ "time": 0, "resumedAt": 3 }]), "unknown field `resumedAt`"),
             (json!([{ "time": 0, "doubling": 0 }]), "doubling is 0; use 1 to 86400"),
             (json!([{ "time": 0, "idleIntervalMs": 1_200_001 }]), "use 0 to 1200000"),
             (json!([{ "time": 0, "enabled": false, "minFee": 1 }]), "has only a time"),
@@ -187,6 +251,7 @@ mod tests {
         // Nodes of different releases compare this value.
         assert_eq!(plain, "1321ed15e833");
         let mut others = vec![json!({ "time": 51 }), json!({ "time": 0, "enabled": false })];
+        others.push(json!({ "time": 0, "version": 2 }));
         others.push(json!({ "time": 0, "surplusTo": crate::FUND }));
         let keys = ["minFee", "batchGas", "gasTarget", "byteTarget", "reserve", "idleIntervalMs"];
         others.extend(keys.map(|key| json!({ "time": 0, key: 200_000 })));

@@ -276,6 +276,7 @@ fn sync_exit_code(error: &SyncError) -> u8 {
         | E::Deployment(_)
         | E::Celestia(_)
         | E::ForkChanged { .. }
+        | E::FeesReset { .. }
         | E::StoredForks(_)
         | E::State(_)
         | E::StateFile(_)

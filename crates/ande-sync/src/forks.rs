@@ -47,7 +47,7 @@ impl Forks {
     ///
     /// # Errors
     /// [`SyncError::ForkChanged`] if the blocks cannot be valid or the state cannot go back that
-    /// far.
+    /// far, and [`SyncError::FeesReset`].
     pub(crate) async fn open(
         genesis: &EvmGenesis,
         kept: &StateOptions,
@@ -76,6 +76,9 @@ impl Forks {
         } else {
             forks.read.announced = None;
         }
+        if let Some(tip) = store.tip().await? {
+            check_resets(genesis, before.as_ref(), &tip.block)?;
+        }
         fit_state(before, &forks.schedule(), kept, config, store).await?;
         forks.store(store).await?;
         Ok(forks)
@@ -85,7 +88,7 @@ impl Forks {
     /// the data directory. The node may be running.
     ///
     /// # Errors
-    /// [`SyncError::ForkChanged`] if the node would not start, or the database cannot be read.
+    /// The node would not start with this genesis, or the database cannot be read.
     pub async fn check(genesis: &EvmGenesis, chain: &ChainReader) -> Result<(), SyncError> {
         let Some(tip) = chain.tip().await? else { return Ok(()) };
         // After a state sync only the fork contract may know of past forks.
@@ -95,6 +98,7 @@ impl Forks {
             None => (None, ContractForks::default()),
         };
         let forks = Self { of_genesis: genesis.forks().clone(), contract: None, read };
+        check_resets(genesis, before.as_ref(), &tip.block)?;
         check_tip(before.as_ref(), &forks.schedule(), &tip.block)
     }
 
@@ -194,6 +198,26 @@ fn check_tip(
     Ok(())
 }
 
+/// Rejects a newly scheduled fee entry that resets keys by omitting them, which is rarely intended.
+/// An entry that the node has run with, or that blocks have reached, must keep that meaning.
+fn check_resets(
+    genesis: &EvmGenesis,
+    before: Option<&ForkSchedule>,
+    tip: &Block,
+) -> Result<(), SyncError> {
+    for (name, time) in genesis.forks().iter() {
+        let keys = genesis.fees().reset_keys(time);
+        if ChangeList::of(name) == Some(ChangeList::Fees)
+            && !keys.is_empty()
+            && time > tip.header.timestamp_ms / 1_000
+            && before.is_some_and(|before| before.time_of(name).is_none())
+        {
+            return Err(SyncError::FeesReset { time, keys: keys.join(", ") });
+        }
+    }
+    Ok(())
+}
+
 /// Rolls the state back to before the first block whose rules differ between the two schedules.
 /// `before` is `None` after a state sync, and for data of a version that stored no schedule.
 async fn fit_state(
@@ -246,8 +270,12 @@ async fn last_before(store: &Store, time: u64) -> Result<Option<Height>, SyncErr
 pub(crate) mod tests {
     use std::path::Path;
 
+    use alloy_primitives::Address;
     use ande_config::usable;
+    use ande_contracts::AndeGate;
+    use ande_execution::BridgeLink;
     use ande_membership::test_support::{chain, identity};
+    use serde_json::{Value, json};
 
     use super::*;
 
@@ -299,6 +327,36 @@ pub(crate) mod tests {
         Forks { read, ..Forks::default() }.store(&store).await.unwrap();
         let forks = Forks::open(&genesis, &kept, &config, &store).await.unwrap();
         assert_eq!(forks.schedule().at(500), Fork::Prague);
+    }
+
+    #[tokio::test]
+    async fn only_a_newly_scheduled_fee_entry_is_rejected_for_resetting_keys() {
+        const LATER: u64 = 9_000_000_000;
+        let genesis = |second: Option<Value>| {
+            let mut genesis: Value = serde_json::from_str(GENESIS).unwrap();
+            let link = BridgeLink { l1_chain_id: 1, bridge: Address::repeat_byte(0xb0) };
+            for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+                genesis["alloc"][address.to_string()] = json!(account);
+            }
+            let first = json!({ "time": 0, "surplusTo": link.bridge });
+            genesis["config"]["fees"] = [first].into_iter().chain(second).collect();
+            EvmGenesis::from_json(&genesis.to_string()).unwrap()
+        };
+        let dir = tempfile::tempdir().unwrap();
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        store.commit(&chain(1)[0]).await.unwrap();
+        let chain = ChainReader::find(dir.path()).await.unwrap().unwrap();
+        let check = async |ran_with: Option<Value>, entry: Value| {
+            let of_genesis = genesis(ran_with).forks().clone();
+            Forks { of_genesis, ..Forks::default() }.store(&store).await.unwrap();
+            Forks::check(&genesis(Some(entry)), &chain).await
+        };
+        let resetting = json!({ "time": LATER, "minFee": 7 });
+        let error = check(None, resetting.clone()).await.unwrap_err().to_string();
+        assert!(error.contains("would reset surplusTo"), "{error}");
+        check(Some(resetting.clone()), resetting).await.unwrap();
+        check(None, json!({ "time": LATER, "minFee": 7, "version": 2 })).await.unwrap();
+        check(None, json!({ "time": LATER, "surplusTo": Address::ZERO })).await.unwrap();
     }
 
     #[tokio::test]

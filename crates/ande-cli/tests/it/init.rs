@@ -82,7 +82,7 @@ fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
         (made, notes)
     };
     let (made, notes) = make(|_| (), &["--surplus-to", &address]);
-    assert_eq!(made["config"]["fees"], json!([{ "time": 0, "surplusTo": address }]));
+    assert_eq!(made["config"]["fees"], json!([{ "time": 0, "version": 2, "surplusTo": address }]));
     let code = &ande_fees::AndeFees::DEPLOYED_BYTECODE;
     let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
     assert_eq!(made["alloc"][ande_fees::FUND.to_string()], fund);

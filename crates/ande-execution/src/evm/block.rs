@@ -197,7 +197,9 @@ pub(crate) fn run(
     }
     // A certified block is run without the forced queue, so its header counts the forced ones.
     let exempt = forced_included(&header.extra_data);
-    let paid = included.iter().zip(&gas).map(|(index, gas)| (*index, candidates[*index], *gas));
+    let paid = included.iter().zip(&gas).zip(executor.receipts());
+    let paid =
+        paid.map(|((index, gas), receipt)| (*index, candidates[*index], *gas, log_bytes(receipt)));
     let closing = match fees.filter(|fees| fees.has_report() || !included.is_empty()) {
         Some(fees) => Some(closing_call(fees, header, paid, exempt.max(forced))?),
         None => None,
@@ -236,22 +238,24 @@ pub(crate) fn run(
     })
 }
 
-/// Checks the floor and returns the closing call. `paid` has the index, the transaction and the gas
-/// of each included candidate. Those with an index below `forced` are exempt from the floor.
+/// Checks the floor and returns the closing call. `paid` has the index, the transaction, the gas
+/// and the log bytes of each included candidate. Those with an index below `forced` are exempt from
+/// the floor.
 fn closing_call<'a>(
     fees: &BlockFees,
     header: &Header,
-    paid: impl Iterator<Item = (usize, &'a RecoveredTx, u64)>,
+    paid: impl Iterator<Item = (usize, &'a RecoveredTx, u64, usize)>,
     forced: usize,
 ) -> Result<RecoveredTx, RunError> {
     let (mut tally, mut deposits) = (Tally::new(fees.pricing), 0);
-    for (index, transaction, gas) in paid {
+    for (index, transaction, gas, logs) in paid {
         let (tip, floor) = (tip_of(transaction, header), fees.pricing.floor);
         if index < forced {
             tally.add_forced(tip, gas);
             deposits += u64::from(transaction.tx.signer() == COURIER);
         } else if tip >= floor {
             tally.add(&transaction.raw, tip, gas);
+            tally.add_logs(logs);
         } else {
             let reason = format!("its tip of {tip} wei is below the floor of {floor} wei");
             return Err(RunError::Transaction { index, hash: transaction.hash, reason });

@@ -23,7 +23,7 @@ use crate::{BlockTerms, ExecutionError, FeeReport};
 pub struct NextFees {
     /// The prices of the block.
     pub pricing: Pricing,
-    /// The fund's state after the head.
+    /// The fund's state after the head, with the cursor at which the next report must begin.
     pub fund: FundState,
 }
 
@@ -127,7 +127,8 @@ impl Chain {
         }
         let fund =
             FundState::read(|slot| tip.database.storage_ref(FUND, slot)).map_err(unreadable)?;
-        Ok(Some(NextFees { pricing: Pricing::new(*params, &fund, timestamp), fund }))
+        let pricing = Pricing::new(*params, &fund, timestamp);
+        Ok(Some(NextFees { pricing, fund: fund.under(params) }))
     }
 }
 

@@ -56,7 +56,7 @@ impl BlockReceipts {
     }
 }
 
-/// About the memory that the logs of a receipt take. Equal on every node.
+/// About the memory that the logs of a receipt take. Part of consensus, as their size in rule F3.
 pub(super) fn log_bytes(receipt: &EthereumReceipt) -> usize {
     const EMPTY_LOG: usize = 80;
     receipt.logs.iter().map(|log| EMPTY_LOG + 32 * log.topics().len() + log.data.data.len()).sum()

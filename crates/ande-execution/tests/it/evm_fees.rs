@@ -297,6 +297,50 @@ async fn forced_transactions_need_no_tip_at_the_highest_floor_and_do_not_raise_i
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn logs_are_congestion_from_version_2_on_unless_they_are_forced() {
+    // The init code emits one log of 128,000 bytes, with less than 1.2 million gas.
+    let logs = |sender| {
+        let input = bytes!("0x6201f4005fa0");
+        wallet(sender).raw(TxEip1559 { gas_limit: 2_000_000, input, ..tx(0) })
+    };
+    for (entry, excess_ms) in [(json!({}), 100..120), (json!({ "version": 2 }), 2_001..2_002)] {
+        let (proposer, validator) = (node(entry.clone()), node(entry));
+        let forced = vec![ForcedInput::Transaction(logs(1))];
+        let block = build(&proposer, &forced, vec![logs(0)], None).await;
+        assert_eq!(block.transactions.len(), 3);
+        let excess = block.closing_call().unwrap().closing.excess;
+        assert!(excess_ms.contains(&excess), "{excess}");
+        let status = validator.executor.adopt(&validator.attributes().await, &block).await;
+        assert_eq!(status, Ok(PayloadStatus::Valid));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn reports_start_afresh_when_fees_return_under_version_2() {
+    for version in [1, 2] {
+        let fees = json!([
+            { "time": 0, "notice": 0 },
+            { "time": 4, "enabled": false },
+            { "time": 6, "notice": 0, "version": version },
+        ]);
+        let node = node_of(&genesis(&json!({ "fees": fees })));
+        let brings = async |report| {
+            let block = build(&node, &[], Vec::new(), Some(report)).await;
+            node.commit(&block).await;
+            block.closing_call().is_some()
+        };
+        let mut forged = report(32, &[]);
+        forged.report.nextBlock = u64::MAX;
+        assert!(brings(forged).await);
+        node.grow(Vec::new()).await;
+        node.commit(&node.build(vec![paying(0, 0, GWEI)]).await).await;
+        assert_eq!(brings(report(640, &[])).await, version == 2);
+        assert!(!brings(report(640, &[])).await, "a range is refunded once");
+        assert_eq!(brings(report(672, &[])).await, version == 2);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_full_block_leaves_gas_for_its_closing_call() {
     let (proposer, validator) = (node(json!({})), node(json!({})));
     // Each runs out of its million gas.

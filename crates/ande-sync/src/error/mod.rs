@@ -72,6 +72,18 @@ pub enum SyncError {
         /// The time of the newest block.
         head: String,
     },
+    /// A new entry of `config.fees` omits keys under rules that reset them.
+    #[error(
+        "the new entry of config.fees with the time {time} would reset {keys} to the default: add \
+         \"version\": 2 to the entry on all nodes, so that it keeps the keys that it omits. If the \
+         reset is intended, write the default values into the entry"
+    )]
+    FeesReset {
+        /// The entry's time.
+        time: u64,
+        /// The omitted keys.
+        keys: String,
+    },
     /// The fork schedule in the database cannot be decoded.
     #[error(
         "the stored fork schedule cannot be used: run the version that wrote it, or a newer one"

@@ -184,7 +184,8 @@ fn fees(source: &Source) -> Map<String, Value> {
         return fees;
     };
     // The other keys of an entry are not parameters, and remain unknown.
-    for (name, _) in table.iter().filter(|it| !["time", "enabled", "surplusTo"].contains(&it.0)) {
+    let others = ["time", "enabled", "version", "surplusTo"];
+    for (name, _) in table.iter().filter(|it| !others.contains(&it.0)) {
         let key = format!("fees.{name}");
         let Some(item) = source.item(&key) else { continue };
         // A string keeps its precision in every JSON reader.
