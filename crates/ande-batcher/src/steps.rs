@@ -39,7 +39,10 @@ pub(crate) async fn steps(
     let (client, coordinator) = (submitter.transactions.client(), submitter.coordinator());
     let hashes = bundle.map(|bundle| bundle.versioned_hashes());
     let Some(submission) = Submission::of(row, hashes) else { return Ok(Vec::new()) };
-    let request = |input, blobs| TxRequest { blobs, ..TxRequest::call(coordinator, input) };
+    let request = |call: &[u8], blobs| TxRequest {
+        blobs,
+        ..TxRequest::call(coordinator, submitter.tag.append_to(call))
+    };
     let mut groups = bundle.map(|bundle| bundle.split(TRANSACTION_BLOBS)).unwrap_or_default();
     let (last, index, mut steps) = (groups.pop(), row.header.batch_index, Vec::new());
     for group in groups {
@@ -51,7 +54,7 @@ pub(crate) async fn steps(
                 // With the time, so that the journal does not take it for the staging that has run out.
                 purpose: format!("blobs:{index}:{}:{until}", blob_commitment(&hashes)),
                 request: request(
-                    stageBlobsCall { versionedHashes: hashes }.abi_encode().into(),
+                    &stageBlobsCall { versionedHashes: hashes }.abi_encode(),
                     Some(group),
                 ),
             });
@@ -60,7 +63,7 @@ pub(crate) async fn steps(
     steps.push(Step {
         role: Role::Submits,
         purpose: format!("batch:{index}:{}:{}", row.header.content_hash(), row.attempt),
-        request: request(submitter.tag.append_to(&submission.encode()), last),
+        request: request(&submission.encode(), last),
     });
     Ok(steps)
 }

@@ -42,8 +42,18 @@ impl Reading<'_> {
             AndeAttesters::Attested::SIGNATURE_HASH,
             AndeBridge::Recorded::SIGNATURE_HASH,
         ]);
+        self.emitters(&filter, first, last).await
+    }
+
+    /// Returns the transactions of a block range that emitted an event of `filter`, in order.
+    pub(super) async fn emitters(
+        &self,
+        filter: &Filter,
+        first: u64,
+        last: u64,
+    ) -> Result<Vec<Spending>, L1Error> {
         let (mut span, mut end, mut found) = (LogSpan::down_to(first), Some(last), BTreeMap::new());
-        while let Some(logs) = span.back(self.client, &filter, &mut end).await? {
+        while let Some(logs) = span.back(self.client, filter, &mut end).await? {
             found.extend(logs.iter().filter_map(|log| {
                 Some(((log.block_number?, log.transaction_index), log.transaction_hash?))
             }));

@@ -14,7 +14,7 @@ use ande_fees::{Cursor, FeeParams, Report};
 use ande_l1::{BridgeView, Coordinators, L1Block, L1Client, L1Error, L1View, Prices};
 use ande_primitives::{EpochSet, Height};
 
-use self::{fee_history::BaseFees, refunds::Refunds};
+use self::fee_history::BaseFees;
 use crate::{BatcherError, DaCost, Ledger};
 
 /// Seconds of L1 time after which a report is late. A late report needs nothing but L1's headers,
@@ -55,7 +55,7 @@ impl ReportReader {
     }
 
     /// Returns the first L1 block of the next report, or `None` while its range is not final. The
-    /// first report of a chain covers the newest final range.
+    /// first report after fees were switched on covers the newest final range.
     #[must_use]
     pub fn first_block(params: &FeeParams, cursor: &Cursor, view: &L1View) -> Option<u64> {
         let (count, end) = (params.report_blocks, view.final_block + 1);
@@ -99,21 +99,20 @@ impl ReportReader {
             base_fees: base_fees.as_ref(),
             is_late,
         };
-        let mut refunds = Refunds::after(cursor);
-        for transaction in reading.transactions(first, last.number).await? {
-            reading.refund(&transaction, &mut refunds).await?;
-        }
+        let (refunds, next_block) = reading.refunds(cursor, first, last.number).await?;
         let (base_fee, blob_fee) = base_fees.as_ref().map(BaseFees::means).unwrap_or_default();
         let prices = Prices { gas: base_fee, blob_gas: blob_fee, is_amsterdam: last.is_amsterdam };
         let signatures = members.as_deref().map_or(0, refunds::max_signatures);
         let (batch, byte) = DaCost::per_batch_and_byte(signatures, &prices);
+        // Only a report with prices ends the time in which a report may begin anywhere.
+        let has_prices = base_fees.is_some() || cursor.next_block == 0;
         Ok(Some(Report {
             firstBlock: first,
-            nextBlock: last.number + 1,
+            nextBlock: next_block,
             baseFee: U96::saturating_from(base_fee),
             blobFee: U96::saturating_from(blob_fee),
             // A cost of zero means that the report has no prices.
-            batchCost: U96::saturating_from(batch.max(base_fees.is_some().into())),
+            batchCost: U96::saturating_from(batch.max(has_prices.into())),
             byteCost: U96::saturating_from(byte),
             recordedAt: refunds.recorded_at,
             attestedAt: refunds.attested_at,

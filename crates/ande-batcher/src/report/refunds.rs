@@ -24,8 +24,11 @@ use crate::{
 
 /// A poster's bounty is one part in this many of its cost.
 const BOUNTY: u128 = 8;
+/// Number of L1 blocks before the last staging of a group of blobs in which other stagings count.
+const STAGING_LOOKBACK_BLOCKS: u64 = 256;
 
 /// The refunds of one report.
+#[derive(Clone)]
 pub(super) struct Refunds {
     amounts: BTreeMap<Address, u128>,
     pub(super) recorded_at: u64,
@@ -33,14 +36,16 @@ pub(super) struct Refunds {
 }
 
 impl Refunds {
-    pub(super) const fn after(cursor: &Cursor) -> Self {
+    const fn after(cursor: &Cursor) -> Self {
         let Cursor { recorded_at, attested_at, .. } = *cursor;
         Self { amounts: BTreeMap::new(), recorded_at, attested_at }
     }
 
     fn add(&mut self, to: Address, amount: u128) {
-        let sum = self.amounts.entry(to).or_default();
-        *sum = sum.saturating_add(amount);
+        if amount != 0 {
+            let sum = self.amounts.entry(to).or_default();
+            *sum = sum.saturating_add(amount);
+        }
     }
 
     /// Returns as many refunds as a report holds, the largest first.
@@ -49,7 +54,7 @@ impl Refunds {
             to: *to,
             amount: U96::saturating_from(*amount),
         };
-        let mut refunds: Vec<_> = self.amounts.iter().filter(|it| *it.1 != 0).map(refund).collect();
+        let mut refunds: Vec<_> = self.amounts.iter().map(refund).collect();
         refunds.sort_by_key(|refund| Reverse(refund.amount));
         refunds.truncate(MAX_REFUNDS);
         refunds
@@ -57,8 +62,34 @@ impl Refunds {
 }
 
 impl Reading<'_> {
+    /// Returns the refunds for the L1 blocks from `first` to `last`, and the first block of the next
+    /// report. The refunds end before a block whose accounts do not fit into the report.
+    pub(super) async fn refunds(
+        &self,
+        cursor: &Cursor,
+        first: u64,
+        last: u64,
+    ) -> Result<(Refunds, u64), BatcherError> {
+        let mut refunds = Refunds::after(cursor);
+        let (mut before, mut block) = (refunds.clone(), first);
+        for transaction in self.transactions(first, last).await? {
+            // While fees were off, the proposers kept all tips.
+            if transaction.block.timestamp < self.params.resumed_at {
+                continue;
+            }
+            if transaction.block.number > block {
+                (before, block) = (refunds.clone(), transaction.block.number);
+            }
+            self.refund(&transaction, &mut refunds).await?;
+            if refunds.amounts.len() > MAX_REFUNDS && block > first {
+                return Ok((before, block));
+            }
+        }
+        Ok((refunds, last + 1))
+    }
+
     /// Adds the refund that a transaction earns, if any.
-    pub(super) async fn refund(
+    async fn refund(
         &self,
         transaction: &Spending,
         refunds: &mut Refunds,
@@ -68,7 +99,7 @@ impl Reading<'_> {
         // The bridge takes any number of records, so their refunds have a rate limit.
         let take_turn = |last: &mut u64| {
             let time = transaction.block.timestamp;
-            let is_due = time >= *last + self.bridge.delay / RECORDS_PER_DELAY;
+            let is_due = time >= last.saturating_add(self.bridge.delay / RECORDS_PER_DELAY);
             *last = if is_due { time } else { *last };
             is_due
         };
@@ -93,31 +124,35 @@ impl Reading<'_> {
         batch: &Submission,
         refunds: &mut Refunds,
     ) -> Result<(), BatcherError> {
-        let cost = self.batch_cost(transaction, batch).await?;
+        let (cost, mut poster) = (self.batch_cost(transaction, batch), transaction.beneficiary);
         if self.is_late {
-            refunds.add(transaction.beneficiary, cost);
-            return Ok(());
+            refunds.add(poster, cost);
+        } else {
+            let BatchHeader { era, epoch, .. } = batch.header;
+            let set = self.ledger.store().set_in(era, epoch).await?;
+            let set = set.ok_or(BatcherError::MissingSet(epoch))?;
+            if let Some(owner) = attempt::poster(&set.committee, batch.qc.attempt)
+                && batch.qc.bitmap.count_ones() <= max_signatures(&set)
+            {
+                // With a bounty on the cost alone, a validator would gain from posting its own data
+                // while the floor lags behind L1.
+                let bounty = cost.min(self.paid_by(&batch.header).await?) / BOUNTY;
+                poster = owner.signer;
+                refunds.add(poster, cost.saturating_add(bounty));
+            }
         }
-        let BatchHeader { era, epoch, .. } = batch.header;
-        let set = self.ledger.store().set_in(era, epoch).await?;
-        let set = set.ok_or(BatcherError::MissingSet(epoch))?;
-        if let Some(poster) = attempt::poster(&set.committee, batch.qc.attempt)
-            && batch.qc.bitmap.count_ones() <= max_signatures(&set)
-        {
-            // With a bounty on the cost alone, a validator would gain from posting its own data
-            // while the floor lags behind L1.
-            let bounty = cost.min(self.paid_by(&batch.header).await?) / BOUNTY;
-            refunds.add(poster.signer, cost.saturating_add(bounty));
+        let SubmittedData::Blobs(hashes) = &batch.data else { return Ok(()) };
+        let staged = &hashes[..hashes.len().saturating_sub(transaction.blobs)];
+        for group in staged.chunks(TRANSACTION_BLOBS) {
+            if let Some(staging) = self.staging(group, poster, transaction.block.number).await? {
+                refunds.add(staging.beneficiary, staging.cost(self.params.max_l1_tip, group.len()));
+            }
         }
         Ok(())
     }
 
-    /// Returns the cost of a batch's transactions, with its data at the cheaper place.
-    async fn batch_cost(
-        &self,
-        transaction: &Spending,
-        batch: &Submission,
-    ) -> Result<u128, BatcherError> {
+    /// Returns the cost of the transaction that submitted a batch, with its data at the cheaper place.
+    fn batch_cost(&self, transaction: &Spending, batch: &Submission) -> u128 {
         let (max_tip, signatures) = (self.params.max_l1_tip, batch.qc.bitmap.count_ones());
         let (hashes, data) = match &batch.data {
             SubmittedData::Calldata(data) => (&[][..], DaCost::new(data, signatures)),
@@ -126,30 +161,33 @@ impl Reading<'_> {
             }
             SubmittedData::Layer => (&[][..], DaCost::of_size(0, signatures)),
         };
-        let mut cost = transaction.cost(max_tip, hashes.len());
-        for group in
-            hashes[..hashes.len().saturating_sub(transaction.blobs)].chunks(TRANSACTION_BLOBS)
-        {
-            cost = cost.saturating_add(self.staging_cost(group, transaction.block.number).await?);
-        }
         let blob_fee = self.base_fees.and_then(|fees| fees.blob_fee(transaction.block.number));
         let overpaid = blob_fee.map_or(0, |blob_gas| {
             let (gas, is_amsterdam) =
                 (transaction.refunded_price(max_tip), transaction.block.is_amsterdam);
             data.overpaid(batch.da.kind, &Prices { gas, blob_gas, is_amsterdam })
         });
-        Ok(cost.saturating_sub(overpaid))
+        transaction.cost(max_tip, hashes.len()).saturating_sub(overpaid)
     }
 
-    /// Returns the cost of the last transaction that staged a group of blobs.
-    async fn staging_cost(&self, group: &[B256], before: u64) -> Result<u128, BatcherError> {
+    /// Returns the transaction that is refunded for staging a group of blobs: the poster's own, or
+    /// else the first. Nobody can therefore take the refund away by staging the group again.
+    async fn staging(
+        &self,
+        group: &[B256],
+        poster: Address,
+        before: u64,
+    ) -> Result<Option<Spending>, BatcherError> {
         let found = find_staging(self.client, self.coordinators, group, before).await?;
-        let Some((hash, block)) = found else { return Ok(0) };
-        let staging = Spending::read(self.client, hash, block).await?;
-        let is_direct = staging.to.is_some_and(|to| self.coordinators.all().contains(&to));
-        let is_plain =
-            is_direct && !staging.has_lists && is_exactly::<stageBlobsCall>(&staging.input);
-        Ok(if is_plain { staging.cost(self.params.max_l1_tip, group.len()) } else { 0 })
+        let Some((_, last)) = found else { return Ok(None) };
+        let (filter, first) =
+            (self.coordinators.stagings_of(group), last.saturating_sub(STAGING_LOOKBACK_BLOCKS));
+        let mut stagings = self.emitters(&filter, first, last).await?;
+        stagings.retain(|it| {
+            let is_direct = it.to.is_some_and(|to| self.coordinators.all().contains(&to));
+            is_direct && !it.has_lists && is_exactly::<stageBlobsCall>(&it.input)
+        });
+        Ok(stagings.into_iter().min_by_key(|it| it.beneficiary != poster))
     }
 
     /// Returns the wei that a batch's blocks paid the fund.

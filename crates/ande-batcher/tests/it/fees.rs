@@ -1,7 +1,7 @@
 //! Batches on a chain with fees: when they end (F7), who may post them, and what a poster is
 //! refunded (F8), against real anvil.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use alloy::{
     consensus::{SignableTransaction as _, TxEip1559, TxEnvelope},
@@ -10,28 +10,28 @@ use alloy::{
         eip2930::{AccessList, AccessListItem},
     },
     network::TransactionBuilder as _,
-    primitives::{Address, Bytes, Signature, U256},
+    primitives::{Address, B256, Bytes, Signature, U256},
     providers::Provider as _,
     rpc::types::TransactionRequest,
     sol_types::SolCall as _,
 };
-use ande_batch_codec::{BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES, MAX_BLOBS};
+use ande_batch_codec::{BLOB_DATA_BYTES, MAX_BLOB_DATA_BYTES, MAX_BLOBS, to_blobs};
 use ande_batcher::{BatcherConfig, DataChoice, ReportReader};
 use ande_contracts::{
-    AndeSequencerCoordinator::submitBatchWithCalldataCall, batch_header_to_sol, da_pointer_to_sol,
-    quorum_certificate_to_sol,
+    AndeSequencerCoordinator::{stageBlobsCall, submitBatchWithCalldataCall},
+    batch_header_to_sol, da_pointer_to_sol, quorum_certificate_to_sol,
 };
-use ande_fees::{Closing, ClosingCall, Cursor, FUND, FeeParams, FeeSchedule, Report};
+use ande_fees::{Closing, ClosingCall, Cursor, FUND, FeeParams, FeeSchedule, MAX_REFUNDS, Report};
 use ande_l1::{
-    BridgeView, L1View,
+    BlobBundle, BlobForm, BridgeView, L1View, TxConfig, TxManager, TxRequest,
     test_support::{TestValidator, eventually},
 };
 use ande_peer::PeerRefusal;
 use ande_primitives::{DaPointer, Epoch, Height, QuorumCertificate, ValidatorKey};
-use ande_store::{BatchRow, BatchState};
+use ande_store::BatchRow;
 use serde_json::json;
 
-use crate::common::{Cluster, config, log, request};
+use crate::common::{Cluster, config, log, open_store, request};
 
 const GWEI: u128 = 1_000_000_000;
 const RECIPIENT: Address = Address::repeat_byte(0x71);
@@ -48,7 +48,7 @@ async fn with_fees(count: u8, config: BatcherConfig) -> Cluster {
     log();
     let fees =
         FeeSchedule::default().with_fees(&json!([{ "time": 0, "idleIntervalMs": 8_000 }]), 0);
-    let mut cluster = Cluster::start_with(count, 0, 16, config).await;
+    let mut cluster = Cluster::start_with(count, 0, 48, config).await;
     for index in 0..cluster.nodes.len() {
         cluster.nodes[index].fees = fees.clone().unwrap();
         cluster.restart(index).await;
@@ -117,7 +117,8 @@ impl Cluster {
     /// Returns the report of these L1 blocks, after checking that all nodes read the same.
     pub async fn report(&self, first: u64, count: u64) -> Report {
         self.l1.mine(3).await;
-        let params = FeeParams { report_blocks: count, ..FeeParams::default() };
+        let newest = self.nodes[0].fees.at(u64::MAX).copied().unwrap_or_default();
+        let params = FeeParams { report_blocks: count, ..newest };
         let cursor = Cursor { next_block: first, height: 1, ..Cursor::default() };
         let final_block = self.l1.client().latest_number().await.unwrap() - 2;
         let mut reports = Vec::new();
@@ -132,6 +133,24 @@ impl Cluster {
         reports.remove(0)
     }
 
+    /// Returns the wei that a mined transaction cost.
+    async fn cost_of(&self, hash: B256) -> u128 {
+        let receipt = self.l1.client().receipt(hash).await.unwrap().unwrap();
+        let blobs = receipt.blob_gas_used.zip(receipt.blob_gas_price);
+        u128::from(receipt.gas_used) * receipt.effective_gas_price
+            + blobs.map_or(0, |(gas, price)| u128::from(gas) * price)
+    }
+
+    /// Waits until the first batch is posted. Returns its L1 block and the cost of its last
+    /// transaction.
+    async fn first_posting(&self) -> (u64, u128) {
+        let (block, hash) = eventually("the posting is known", async || {
+            self.nodes[0].row(1).await.and_then(|row| row.l1_block.zip(row.l1_tx))
+        })
+        .await;
+        (block, self.cost_of(hash).await)
+    }
+
     /// Returns the refund of node 0 for a transaction, as a multiple of the transaction's cost.
     async fn refunded(&self, key: &ValidatorKey, request: TransactionRequest) -> f64 {
         let (block, cost) = self.send(key, request).await;
@@ -139,6 +158,15 @@ impl Cluster {
         assert!(refunds.iter().all(|it| it.to == self.nodes[0].validator.key.address()));
         refunds.iter().map(|it| it.amount.to::<u128>()).sum::<u128>() as f64 / cost as f64
     }
+}
+
+fn refunds(report: &Report) -> Vec<(Address, u128)> {
+    report.refunds.iter().map(|it| (it.to, it.amount.to())).collect()
+}
+
+fn tagged(request: TransactionRequest, tag: Address) -> TransactionRequest {
+    let input = [&request.input.input().unwrap()[..], tag.as_slice()].concat();
+    request.with_input(input)
 }
 
 #[tokio::test]
@@ -204,14 +232,12 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
     cluster.l1.rpc("evm_increaseTime", (4 * 3_600,)).await;
     let late = cluster.report(block, 1).await;
     assert_eq!((late.nextBlock, late.batchCost.is_zero()), (block + 32, true));
-    let refunds: Vec<_> = late.refunds.iter().map(|it| (it.to, it.amount.to::<u128>())).collect();
-    assert_eq!(refunds, [(stranger.address(), cost)]);
+    assert_eq!(refunds(&late), [(stranger.address(), cost)]);
 
     // A posting key's tag passes a late refund to its validator, and redirects no timely refund.
     for (tag, is_late) in [(stranger.address(), false), (own.address(), true)] {
-        let request = cluster.next_posting(3, 40).await;
-        let input = [&request.input.input().unwrap()[..], tag.as_slice()].concat();
-        let (block, _) = cluster.send(&stranger, request.with_input(input)).await;
+        let request = tagged(cluster.next_posting(3, 40).await, tag);
+        let (block, _) = cluster.send(&stranger, request).await;
         if is_late {
             cluster.l1.rpc("evm_increaseTime", (4 * 3_600,)).await;
         }
@@ -222,21 +248,93 @@ async fn a_poster_that_inflates_its_cost_loses_money() {
 }
 
 #[tokio::test]
-async fn staged_blobs_are_refunded_with_their_batch() {
-    let (max_blobs, max_data_bytes) = (MAX_BLOBS, MAX_BLOB_DATA_BYTES);
-    let config = BatcherConfig { data: DataChoice::Blobs, max_blobs, max_data_bytes, ..config() };
+async fn refunds_that_do_not_fit_into_a_report_are_in_the_next_one() {
+    let mut cluster = with_fees(1, BatcherConfig { enabled: false, ..config() }).await;
+    let (key, mut posted) = (cluster.nodes[0].validator.key.clone(), Vec::new());
+    for tag in (1..=MAX_REFUNDS as u8 + 2).map(Address::repeat_byte) {
+        let request = tagged(cluster.next_posting(1, 40).await, tag);
+        posted.push((tag, cluster.send(&key, request).await));
+    }
+    cluster.l1.mine(200).await;
+    cluster.l1.rpc("evm_increaseTime", (4 * 3_600,)).await;
+    let (_, (first_block, _)) = posted[0];
+    let first = cluster.report(first_block, 3).await;
+    let second = cluster.report(first.nextBlock, 3).await;
+    assert_eq!([first.refunds.len(), second.refunds.len()], [MAX_REFUNDS, 2]);
+    let mut paid = [refunds(&first), refunds(&second)].concat();
+    paid.sort_unstable();
+    assert_eq!(paid, posted.iter().map(|(tag, (_, cost))| (*tag, *cost)).collect::<Vec<_>>());
+}
+
+#[tokio::test]
+async fn batches_from_a_time_without_fees_are_not_refunded_when_fees_return() {
+    let mut cluster = with_fees(1, BatcherConfig { enabled: false, ..config() }).await;
+    let key = cluster.nodes[0].validator.key.clone();
+    let request = cluster.next_posting(1, 40).await;
+    let (in_gap, _) = cluster.send(&key, request).await;
+    let back = cluster.l1.client().latest_block().await.unwrap().timestamp + 100;
+    let list = json!([{ "time": 0 }, { "time": back - 999, "enabled": false }, { "time": back }]);
+    cluster.nodes[0].fees = FeeSchedule::default().with_fees(&list, 0).unwrap();
+    cluster.l1.rpc("evm_increaseTime", (200,)).await;
+    let request = cluster.next_posting(1, 40).await;
+    let (later, _) = cluster.send(&key, request).await;
+    assert_eq!(cluster.report(in_gap, 1).await.refunds, []);
+    assert_eq!(cluster.report(later, 1).await.refunds.len(), 1);
+}
+
+/// Returns one validator that posts nothing yet, and whose first batch has seven blobs.
+async fn with_large_batch() -> Cluster {
+    let (max_blobs, max_data_bytes, data) = (MAX_BLOBS, MAX_BLOB_DATA_BYTES, DataChoice::Blobs);
+    let config = BatcherConfig { enabled: false, data, max_blobs, max_data_bytes, ..config() };
     let mut cluster = with_fees(1, config).await;
-    let (client, poster) = (cluster.l1.client(), cluster.nodes[0].validator.key.address());
-    cluster.l1.mine(1).await;
-    let (first, before) =
-        (client.latest_number().await.unwrap(), client.balance(poster).await.unwrap());
     cluster.blocks_with(1, 13, BLOB_DATA_BYTES / 2).await;
     cluster.blocks(3).await;
-    let last = cluster.until(1, BatchState::Included).await[0].l1_block.unwrap();
-    assert_eq!(cluster.postings().await, 2);
-    let cost = before - client.balance(poster).await.unwrap();
-    let refund = cluster.report(first, last + 1 - first).await.refunds[0].amount;
-    assert_eq!(U256::from(refund), cost + cost / U256::from(8));
+    cluster.nodes[0].config.enabled = true;
+    cluster
+}
+
+#[tokio::test]
+async fn blobs_that_a_posting_key_staged_are_refunded_to_its_validator_without_a_bounty() {
+    let mut cluster = with_large_batch().await;
+    let (client, poster) = (cluster.l1.client(), TestValidator::new(9, "").key);
+    cluster.l1.fund(poster.address()).await;
+    cluster.l1.mine(1).await;
+    let first = client.latest_number().await.unwrap();
+    let before = client.balance(poster.address()).await.unwrap();
+    cluster.nodes[0].crash().await;
+    cluster.nodes[0].poster = Some(poster.clone());
+    cluster.restart(0).await;
+    let (last, posting) = cluster.first_posting().await;
+    let both: u128 = (before - client.balance(poster.address()).await.unwrap()).to();
+    assert!(both > posting);
+    let report = cluster.report(first, last + 1 - first).await;
+    assert_eq!(refunds(&report), [(cluster.nodes[0].validator.key.address(), both + posting / 8)]);
+}
+
+#[tokio::test]
+async fn staged_blobs_are_refunded_to_the_first_that_paid_for_them() {
+    let mut cluster = with_large_batch().await;
+    let blobs = to_blobs(&cluster.cut(1).await.data).unwrap()[..6].to_vec();
+    let blobs = Arc::new(BlobBundle::compute(blobs, BlobForm::Eip4844, &|| true).unwrap());
+    let input = stageBlobsCall { versionedHashes: blobs.versioned_hashes() }.abi_encode().into();
+    let request =
+        TxRequest { blobs: Some(blobs), ..TxRequest::call(cluster.l1.coordinator, input) };
+    let dir = tempfile::tempdir().unwrap();
+    let (store, mut staged) = (open_store(&cluster.l1, dir.path()).await, Vec::new());
+    let mut config = TxConfig::default();
+    config.fees.min_tip = 0;
+    for key in [8, 9].map(|number| TestValidator::new(number, "").key) {
+        cluster.l1.fund(key.address()).await;
+        let sender = TxManager::new(cluster.l1.client(), store.clone(), &key, config);
+        let outcome = sender.send("stage", &request).await.unwrap();
+        staged.push((key.address(), cluster.cost_of(outcome.hash).await));
+    }
+    cluster.nodes[0].crash().await;
+    cluster.restart(0).await;
+    let (block, posting) = cluster.first_posting().await;
+    let paid = refunds(&cluster.report(block, 1).await);
+    let poster = (cluster.nodes[0].validator.key.address(), posting + posting / 8);
+    assert!(paid.len() == 2 && paid.contains(&staged[0]) && paid.contains(&poster), "{paid:?}");
 }
 
 #[tokio::test]

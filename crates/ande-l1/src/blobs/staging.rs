@@ -40,6 +40,17 @@ pub async fn can_stage(client: &L1Client, consensus: Address) -> Result<bool, L1
     }
 }
 
+impl Coordinators {
+    /// Returns the filter for the events of the transactions that staged these blobs.
+    #[must_use]
+    pub fn stagings_of(&self, group: &[B256]) -> Filter {
+        Filter::new()
+            .address(self.all())
+            .event_signature(BlobsStaged::SIGNATURE_HASH)
+            .topic1(blob_commitment(group))
+    }
+}
+
 /// The last transaction up to a block that staged these blobs, and its block.
 ///
 /// # Errors
@@ -50,10 +61,7 @@ pub async fn find_staging(
     group: &[B256],
     block: u64,
 ) -> Result<Option<(B256, u64)>, L1Error> {
-    let filter = Filter::new()
-        .address(coordinators.all())
-        .event_signature(BlobsStaged::SIGNATURE_HASH)
-        .topic1(blob_commitment(group));
+    let filter = coordinators.stagings_of(group);
     let (mut span, mut end) = (LogSpan::default(), Some(block));
     while let Some(logs) = span.back_while_kept(client, &filter, &mut end).await? {
         if let Some(log) = logs.last() {
