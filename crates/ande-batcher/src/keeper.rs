@@ -1,10 +1,12 @@
 //! The keeper sends the permissionless calls that the contracts depend on: it reports equivocation,
-//! freezes validator sets, settles downtime, records withdrawal roots, and maintains seats.
+//! freezes validator sets, settles downtime, records withdrawal roots and the slashes of pools, and
+//! maintains seats.
 
 mod advice;
 mod bridge;
 mod evidence;
 mod places;
+mod pools;
 
 use std::time::{Duration, Instant};
 
@@ -61,11 +63,12 @@ enum Duty {
     RecordRoot,
     ReleaseDebts,
     LookIntoJail,
+    RecordSlash,
 }
 
 impl Duty {
     /// The most urgent first.
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::ReportVotes,
         Self::ReportCheckpoints,
         Self::Freeze,
@@ -74,6 +77,7 @@ impl Duty {
         Self::RecordRoot,
         Self::ReleaseDebts,
         Self::LookIntoJail,
+        Self::RecordSlash,
     ];
 }
 
@@ -104,6 +108,7 @@ pub(crate) struct Turns {
     absent: Waiting,
     /// Jailed validators that have already lost their seat.
     unseated: Vec<u32>,
+    slashed: pools::SlashTurns,
 }
 
 impl Keeper {
@@ -141,6 +146,7 @@ impl Keeper {
             Duty::RecordRoot => self.record_root(view).await,
             Duty::ReleaseDebts => self.release_debts(view).await,
             Duty::LookIntoJail => self.look_into_jail(view).await,
+            Duty::RecordSlash => self.record_slash(view).await,
         }
     }
 

@@ -14,6 +14,7 @@ mod in_flight;
 mod keeper;
 mod new_node;
 mod new_settings;
+mod pools;
 mod posting;
 mod posting_key;
 mod relayed;

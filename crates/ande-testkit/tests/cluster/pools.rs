@@ -304,8 +304,12 @@ async fn live_through_the_terms(cluster: &mut TestCluster) -> Result<()> {
     cluster.say("two pools collected rewards");
     equivocate(cluster, &slashed).await?;
     // The record keeps the payments exact although a stranger claims the stake below.
-    slashed.run(&slashed.people.operator, Block::Exit, &[]).await?;
-    cluster.say("one validator was slashed, and its operator recorded the slash");
+    let contract = AndePool::new(slashed.address, cluster.l1()?);
+    wait_until("a node records the slash", LIMIT, async || {
+        Ok(contract.slashRecorded().call().await?.then_some(()))
+    })
+    .await?;
+    cluster.say("one validator was slashed, and a node recorded the slash");
 
     let contract = AndePool::new(abandoned.address, cluster.l1()?);
     wait_until("the absent validator could have left jail", LIMIT, async || {

@@ -120,8 +120,8 @@ impl Pool {
             return stage;
         }
         format!(
-            "{stage}\nthe validator was slashed; to keep the rest of its bond, the operator must \
-             run `ande pool exit` before the stake unlocks"
+            "{stage}\nthe validator was slashed, and no node has recorded that yet; to keep the rest \
+             of its bond, the operator can run `ande pool exit` before the stake unlocks"
         )
     }
 }

@@ -74,8 +74,8 @@ pub(crate) enum PoolCommand {
     /// End a pool, or record its slash
     ///
     /// The operator can end a pool at any time. Anyone can end it after the term, or seven days
-    /// after its jailed validator could have left jail. After a slash, the operator must run this
-    /// command before the stake unlocks, or it can lose the rest of its bond.
+    /// after its jailed validator could have left jail. The validators' nodes record a slash by
+    /// themselves, and this command does so if none has.
     #[command(after_help = "Example:\n  \
         ande pool exit 0x8A79... --l1-rpc https://l1.example --consensus 0x5FbD... --key my.key")]
     Exit {
