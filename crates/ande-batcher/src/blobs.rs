@@ -41,6 +41,8 @@ impl Running {
 pub(crate) struct BlobBundles {
     last: VecDeque<(u64, Bytes, Arc<BlobBundle>)>,
     running: Option<Running>,
+    /// The form of all these bundles.
+    form: BlobForm,
 }
 
 impl BlobBundles {
@@ -51,6 +53,9 @@ impl BlobBundles {
         data: &Bytes,
         form: BlobForm,
     ) -> Result<Arc<BlobBundle>, BatcherError> {
+        if form != self.form {
+            *self = Self { form, ..Self::default() };
+        }
         if let Some((.., bundle)) = self.last.iter().find(|(_, known, _)| known == data) {
             return Ok(Arc::clone(bundle));
         }

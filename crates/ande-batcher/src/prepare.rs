@@ -83,8 +83,8 @@ impl Preparer {
         };
         let (da, bundle) = match kind {
             DaKind::Blobs => {
-                let bundle =
-                    self.bundles.lock().await.of(index, &row.data, self.config.blob_form).await?;
+                let form = self.transactions.blob_form().unwrap_or(self.config.blob_form);
+                let bundle = self.bundles.lock().await.of(index, &row.data, form).await?;
                 (pointer(&bundle, row.data.len()), Some(bundle))
             }
             DaKind::Calldata => (DaPointer::calldata(&row.data), None),

@@ -67,7 +67,8 @@ pub struct RawBatcher {
     /// Makes `data = "auto"` choose by size instead of price. Batches up to this size in bytes use
     /// calldata, and larger batches use blobs.
     pub max_calldata_bytes: Option<usize>,
-    /// Blob proof format that L1 requires: `"eip7594"` (Ethereum since Osaka) or `"eip4844"`.
+    /// Blob proof format that the node tries first: `"eip7594"` (Ethereum since Osaka) or `"eip4844"`.
+    /// If L1 rejects it, the node switches to the other.
     #[schemars(with = "String")]
     pub blob_form: BlobForm,
     /// Backlog of unposted blocks, in bytes, from which this proposer ends a block exactly where

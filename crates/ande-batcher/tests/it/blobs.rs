@@ -8,7 +8,10 @@ use alloy::{
 };
 use ande_batch_codec::{BLOB_DATA_BYTES, TRANSACTION_DATA_BYTES, decode, to_blobs};
 use ande_batcher::{BatcherConfig, DataChoice};
-use ande_l1::{BlobBundle, BlobForm, CommitmentAndProof, test_support::eventually};
+use ande_l1::{
+    BlobBundle, BlobForm, CommitmentAndProof,
+    test_support::{Liar, Lie, eventually},
+};
 use ande_peer::PeerRefusal;
 use ande_primitives::{DaKind, DaPointer, Height};
 use ande_store::BatchState;
@@ -90,6 +93,20 @@ async fn size_decides_between_calldata_and_blobs_and_six_of_them_are_filled() {
     let blobs = blob_count(&cluster, 0, 2).await;
     assert_eq!(blobs, 6);
     assert!(size > 5 * BLOB_DATA_BYTES && size <= TRANSACTION_DATA_BYTES, "{size}");
+}
+
+#[tokio::test]
+async fn a_poster_changes_the_blob_form_when_l1_rejects_it() {
+    log();
+    let config = BatcherConfig { blob_form: BlobForm::Eip4844, ..in_blobs() };
+    let mut cluster = Cluster::start_some(1, 0, config).await;
+    let endpoint = Liar::start(cluster.l1.anvil.url()).await;
+    endpoint.tell(Lie::Osaka);
+    cluster.nodes[0].endpoint = Some(endpoint);
+    cluster.restart(0).await;
+    cluster.blocks(4).await;
+    assert_eq!(cluster.until(1, BatchState::Included).await[0].da.kind, DaKind::Blobs);
+    assert_eq!(cluster.postings().await, 1);
 }
 
 /// Where the data of an accepted batch is.

@@ -18,7 +18,7 @@ use super::{
     FeePolicy, Prices, TxError, TxKey, TxOutcome, TxRequest, TxTurn,
     draft::{is_of_the_other_pool, same_call},
 };
-use crate::{L1Client, L1Error};
+use crate::{BlobForm, L1Client, L1Error};
 
 /// Settings of a [`TxManager`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +64,7 @@ pub(super) struct Inner {
     pub(super) signer: TxKey,
     pub(super) config: TxConfig,
     pub(super) unaffordable: watch::Sender<Option<U256>>,
+    pub(super) blob_form: watch::Sender<Option<BlobForm>>,
     /// Lock held by the caller that may use the next nonces.
     turn: Mutex<()>,
 }
@@ -76,8 +77,10 @@ impl TxManager {
     #[must_use]
     pub fn new(client: L1Client, store: Store, key: impl Into<TxKey>, config: TxConfig) -> Self {
         let signer = key.into();
-        let (unaffordable, turn) = Default::default();
-        Self { inner: Arc::new(Inner { client, store, signer, config, unaffordable, turn }) }
+        let (unaffordable, blob_form, turn) = Default::default();
+        Self {
+            inner: Arc::new(Inner { client, store, signer, config, unaffordable, blob_form, turn }),
+        }
     }
 
     /// Watches the balance that the last new transaction needed, if L1 rejected that transaction
@@ -85,6 +88,12 @@ impl TxManager {
     #[must_use]
     pub fn unaffordable(&self) -> watch::Receiver<Option<U256>> {
         self.inner.unaffordable.subscribe()
+    }
+
+    /// Returns the form in which to send blobs, if L1 has rejected the other form.
+    #[must_use]
+    pub fn blob_form(&self) -> Option<BlobForm> {
+        *self.inner.blob_form.borrow()
     }
 
     /// The paying account.

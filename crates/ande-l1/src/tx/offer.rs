@@ -11,10 +11,10 @@ use super::{
     draft::{Draft, same_call},
     fees::{base_fee, calldata_floor},
     manager::Slot,
-    send::{Broadcast, classify},
+    send::{Broadcast, classify, may_concern_blob_form},
     spare_gas,
 };
-use crate::{L1Error, Outgoing, SIZE_LIMIT_REMEDY, size_limit::is_too_large};
+use crate::{BlobForm, L1Error, Outgoing, SIZE_LIMIT_REMEDY, size_limit::is_too_large};
 
 /// Journal purpose of the empty transactions that cancel a nonce.
 const CANCEL: &str = "cancel";
@@ -227,6 +227,17 @@ impl TxManager {
             }
             Broadcast::Refused(reason) => {
                 self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
+                if may_concern_blob_form(reason)
+                    && let Some(sidecar) = Draft::of(row)?.blobs
+                {
+                    let form =
+                        if sidecar.is_eip4844() { BlobForm::Eip7594 } else { BlobForm::Eip4844 };
+                    info!(
+                        ?form,
+                        "L1 rejected the proofs of the blobs, switching to the other form"
+                    );
+                    self.inner.blob_form.send_replace(Some(form));
+                }
                 Err(TxError::Refused(reason.clone()))
             }
         }

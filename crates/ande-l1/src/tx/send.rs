@@ -51,40 +51,45 @@ pub fn classify(message: &str) -> Broadcast {
         let remedy =
             "raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap; Besu: --rpc-tx-feecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
-    } else if has(&["sidecar", "network wrapper"])
-        && has(&["version", "osaka", "disallowed", "format"])
-        || has(&["kzg validation", "kzg verification"])
+    } else if may_concern_blob_form(message)
+        || has(&[
+            "block gas limit",
+            "gas limit too high",
+            "gaslimitexceeded",
+            "max transaction gas limit",
+            "gas limit reached",
+            "transaction too large",
+            "unsupported transaction type",
+            "blob limit exceeded",
+            "intrinsic gas",
+            "floor data gas",
+            "oversized data",
+            "invalid sender",
+            "invalid signature",
+            "invalidtxsignature",
+            "type not supported",
+            "invalid chain id",
+            "wrong chainid",
+            "invalid transaction type",
+            "total blob gas too high",
+            "not authorized to send",
+            "too many blobs",
+        ])
     {
-        Broadcast::Refused(format!("{message}; set batcher.blob_form to its other value"))
-    } else if has(&[
-        "block gas limit",
-        "gas limit too high",
-        "gaslimitexceeded",
-        "max transaction gas limit",
-        "gas limit reached",
-        "transaction too large",
-        "unsupported transaction type",
-        "blob limit exceeded",
-        "intrinsic gas",
-        "floor data gas",
-        "oversized data",
-        "invalid sender",
-        "invalid signature",
-        "invalidtxsignature",
-        "type not supported",
-        "invalid chain id",
-        "wrong chainid",
-        "invalid transaction type",
-        "total blob gas too high",
-        "not authorized to send",
-        "too many blobs",
-        "rlp:",
-        "failed to decode signed transaction",
-    ]) {
         Broadcast::Refused(message.to_owned())
     } else {
         Broadcast::Unclear(message.to_owned())
     }
+}
+
+/// Whether a message can mean that L1 wants blobs with the other kind of proofs. A client from before
+/// Osaka cannot even decode a transaction with cell proofs.
+pub(super) fn may_concern_blob_form(message: &str) -> bool {
+    let text = message.to_ascii_lowercase();
+    let has = |parts: &[&str]| parts.iter().any(|part| text.contains(part));
+    has(&["sidecar", "network wrapper"]) && has(&["version", "osaka", "disallowed", "format"])
+        || has(&["kzg validation", "kzg verification"])
+        || has(&["rlp:", "failed to decode signed transaction"])
 }
 
 #[cfg(test)]
@@ -191,8 +196,6 @@ mod tests {
         for (text, setting) in [
             ("tx fee (1.20 ether) exceeds the configured cap (1.00 ether)", "--rpc.txfeecap"),
             ("Transaction fee cap exceeded", "--rpc-tx-feecap"),
-            ("blobs failed kzg validation", "batcher.blob_form"),
-            ("eip-7594 sidecar disallowed", "batcher.blob_form"),
         ] {
             let answer = classify(text);
             let named = matches!(&answer, Broadcast::Refused(reason) if reason.contains(setting));

@@ -649,14 +649,14 @@ async fn what_no_pool_has_taken_gives_its_nonce_away_at_the_usual_fees() {
 }
 
 #[tokio::test]
-async fn blobs_in_the_wrong_form_name_the_setting_and_leave_the_nonce_free() {
+async fn blobs_in_the_wrong_form_switch_the_form_and_leave_the_nonce_free() {
     let setup = Setup::new().await;
     let pool = Liar::start(setup.l1.anvil.url()).await;
     pool.tell(Lie::Osaka);
     let manager = setup.manager_over(&pool, quick());
     let with = |form| TxRequest { blobs: Some(bundle(5, 1, form)), ..setup.approve(1) };
     let refused = manager.send("blobs", &with(BlobForm::Eip4844)).await.unwrap_err();
-    assert!(refused.to_string().contains("batcher.blob_form"), "{refused}");
+    assert_eq!(manager.blob_form(), Some(BlobForm::Eip7594), "{refused}");
     let wrong = setup.store.l1_txs_for("blobs").await.unwrap().remove(0);
 
     let outcome = manager.send("blobs", &with(BlobForm::Eip7594)).await.unwrap();
