@@ -90,15 +90,17 @@ async function describePair(
   pair: PairAddresses,
 ): Promise<TokenPair> {
   const isDeployed = Boolean(await getCode(l2Client, { address: pair.l2Token }))
-  // Unlike the L1 token, the rollup's contract cannot change its metadata.
-  const metadata = isDeployed
-    ? await getTokenMetadata(l2Client, { token: pair.l2Token })
-    : await getTokenMetadata(client, { token: pair.l1Token }).catch((error: unknown) => {
-        // A hostile token can fail in any way, and must not break the listing of the others.
-        if (explainError(error).kind === 'unreachable') throw error
-        return { name: '', symbol: '', decimals: null }
-      })
-  return { ...pair, ...metadata, isDeployed }
+  const onL1 = await getTokenMetadata(client, { token: pair.l1Token }).catch((error: unknown) => {
+    // A hostile token can fail in any way, and must not break the listing of the others.
+    if (explainError(error).kind === 'unreachable') throw error
+    return { name: '', symbol: '', decimals: null }
+  })
+  if (!isDeployed) return { ...pair, ...onL1, isDeployed }
+  // The L1 token can change its metadata, and the rollup's contract cannot. But a node that
+  // overstates the decimals would multiply the user's amounts, so L1 must not contradict it.
+  const onL2 = await getTokenMetadata(l2Client, { token: pair.l2Token })
+  const isDisputed = onL1.decimals !== null && onL1.decimals !== onL2.decimals
+  return { ...pair, ...onL2, decimals: isDisputed ? null : onL2.decimals, isDeployed }
 }
 
 export type GetTokenPairParameters = {

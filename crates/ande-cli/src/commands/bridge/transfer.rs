@@ -12,7 +12,7 @@ use serde::{Deserialize, de::IgnoredAny};
 use super::{
     client::BridgeClient,
     sending::SendArgs,
-    token::{MAX_DECIMALS, Pair, erc20},
+    token::{MAX_DECIMALS, Pair, Unit, erc20},
 };
 use crate::{address::parse_address, amount::parse_units};
 
@@ -29,7 +29,7 @@ pub(super) struct TransferArgs {
     to: Option<Address>,
     /// Send even though the funds may be lost: the recipient cannot use them, a successor or
     /// another verifier is pending, the bridge can be ended within 7 days, the rollup has left its
-    /// L1 contracts, or the node is not ready
+    /// L1 contracts, the node is not ready, or it disagrees with L1 about the token's decimals
     #[arg(long)]
     pub(super) force: bool,
     #[command(flatten)]
@@ -88,6 +88,13 @@ impl TransferArgs {
         );
         let decimals =
             pair.unit.decimals.wrap_err("the node did not return the token's decimals")?;
+        // A node that overstates the decimals would multiply the amount.
+        let on_l1 = Unit::read(token, client.bridge.provider()).await?.decimals;
+        ensure!(
+            self.force || on_l1.is_none_or(|on_l1| on_l1 == decimals),
+            "the node reports {decimals} decimals for {token}, but the token on L1 has another \
+             number: use another node, or pass --force if the token has changed its decimals"
+        );
         Ok((pair, parse_units(&self.amount, decimals)?))
     }
 
@@ -157,9 +164,34 @@ fn check_settles(status: &PublicStatus) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use clap::Parser;
     use serde_json::json;
 
-    use super::*;
+    use super::{
+        super::test_support::{BRIDGE, Responses},
+        *,
+    };
+
+    #[tokio::test]
+    async fn a_node_cannot_multiply_an_amount_through_the_decimals() {
+        #[derive(Parser)]
+        struct Line {
+            #[command(flatten)]
+            args: TransferArgs,
+        }
+        let args = Line::parse_from(["deposit", "1"]).args;
+        let [factory, token, token_bridge, token_gate, to] =
+            [1, 2, 3, 4, 5].map(Address::repeat_byte);
+        let amount = async |claimed: u16| {
+            let (l1, rollup) = (Responses::default(), Responses::default());
+            l1.returns(factory).json("0x00").returns(BRIDGE).returns((token_bridge, token_gate));
+            l1.returns("USD Coin").returns("USDC").returns(6_u16);
+            rollup.json("0x00").returns("USD Coin").returns("USDC").returns(claimed);
+            args.tokens(&l1.client(&rollup), token, to).await.map(|(_, amount)| amount)
+        };
+        assert_eq!(amount(6).await.unwrap(), U256::from(1_000_000));
+        assert!(amount(12).await.unwrap_err().to_string().contains("reports 12 decimals"));
+    }
 
     #[test]
     fn ether_moves_only_through_a_ready_node_of_a_rollup_that_settles() {
