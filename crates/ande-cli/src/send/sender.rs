@@ -97,6 +97,11 @@ pub(crate) struct Step {
 }
 
 impl Sender {
+    /// Creates a sender that signs and sends each call with `key`.
+    pub(crate) fn with_key(key: PrivateKeySigner) -> Self {
+        Self { account: Account::Key(Box::new(key)), steps: RefCell::default() }
+    }
+
     /// Returns the account's address. Only a dry run without a key has none.
     pub(crate) fn address(&self) -> Option<Address> {
         match &self.account {

@@ -240,6 +240,14 @@ async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
         "cluster settle --config node-1/node.toml --l1-rpc {}/?apikey=secret --owner-key my.key",
         user.l1
     );
+    assert_rejected(ande(dir, &settle, &env).await, "--stake-owners");
+    let holder = ande_keys::create_validator_key(&dir.join("stake.key")).unwrap();
+    ande_keys::write_keystore(&dir.join("stake.json"), &holder, "rehearsal").unwrap();
+    ande_keys::write_secret(&dir.join("password"), "rehearsal").unwrap();
+    let settle = format!(
+        "{settle} --stake-owners {} --stake-keystore stake.json --password-file password",
+        holder.address()
+    );
     assert_rejected(ande(dir, &format!("{settle} --in 48h"), &env).await, "lower --in");
     assert_eq!(user.transactions().await, 0);
     let said = ande(dir, &settle, &env).await.unwrap();
@@ -249,6 +257,7 @@ async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let config = consensus.config().call().await.unwrap();
     assert_eq!((config.evidenceWindow, config.haltTimeout), (14 * DAY, 7 * DAY));
     assert!(consensus.launched().call().await.unwrap(), "{said}");
+    assert_eq!(consensus.getValidator(1).call().await.unwrap().owner, holder.address());
     let mode = fs::metadata(dir.join("node-1/node.toml")).unwrap().permissions().mode();
     assert_eq!(mode & 0o007, 0, "other users can read the API key");
 

@@ -109,7 +109,7 @@ impl Owner {
 
     /// Approves the stake and registers a validator that votes with `voting`, or on a local L1
     /// with the owner's own key.
-    pub(super) async fn register(
+    pub(crate) async fn register(
         &self,
         node: B256,
         endpoint: String,

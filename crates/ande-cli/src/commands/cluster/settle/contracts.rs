@@ -4,25 +4,35 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
-use ande_config::{ClusterConfig, ClusterMember, NodeConfig};
+use ande_config::{ClusterConfig, NodeConfig};
 use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
 use ande_devnet::{Account, Contracts, DeployPlan};
 use eyre::{Context as _, Result, ensure};
 
 use super::{Settle, profile::Profile};
 use crate::{
-    deployment::signer,
-    send::{Call, send},
+    commands::validator::owner::Owner,
+    deployment::{Deployment, signer},
+    send::Sender,
     voting_key,
 };
 
+/// The ether with which a stake's owner pays for its registration: 0.05 ETH.
+const REGISTRATION_ETHER: u64 = 50_000_000_000_000_000;
+
+/// Returns the addresses of the members' voting keys.
+pub(super) fn signers(cluster: &ClusterConfig) -> Vec<Address> {
+    cluster.members.iter().map(|member| member.signer).collect()
+}
+
 impl Settle {
-    /// Deploys contracts in which only the members can register. Resumes an interrupted deployment.
+    /// Deploys contracts in which only `stake_owners` can register. Resumes an interrupted deployment.
     pub(super) async fn make_contracts(
         &self,
         config: &NodeConfig,
         last: &ClusterConfig,
         (owner, profile): (&Account, Profile),
+        stake_owners: &[Address],
         latest: u64,
     ) -> Result<()> {
         let plan = DeployPlan {
@@ -42,11 +52,10 @@ impl Settle {
             let reasons: Vec<_> = obstacles.iter().map(|error| format!("{error:#}")).collect();
             ensure!(reasons.is_empty(), "{}", reasons.join("\n"));
         }
-        let members: Vec<_> = last.members.iter().map(|member| member.signer).collect();
-        profile.deploy(owner, &plan, &members).await
+        profile.deploy(owner, &plan, stake_owners).await
     }
 
-    /// Gives each unregistered member the permission, stake and ether it needs to register.
+    /// Gives each unregistered member ether for posting, and its stake's owner what it needs to register.
     pub(super) async fn equip(
         &self,
         last: &ClusterConfig,
@@ -56,21 +65,24 @@ impl Settle {
         let consensus = AndeConsensus::new(contracts.consensus, owner.provider());
         let token = AndeToken::new(contracts.token, owner.provider());
         let stake = U256::from(consensus.config().call().await?.minStake);
-        for ClusterMember { signer, .. } in &last.members {
-            let signer = *signer;
+        for (index, signer) in signers(last).into_iter().enumerate() {
             if consensus.idOfSigner(signer).call().await? != 0 {
                 continue;
             }
-            if !consensus.isAllowed(signer).call().await? {
-                let call = consensus.setAllowed(signer, true);
+            let holder = self.stake_owners.get(index).copied().unwrap_or(signer);
+            if !consensus.isAllowed(holder).call().await? {
+                let call = consensus.setAllowed(holder, true);
                 owner.send("setAllowed", call.into_transaction_request()).await?;
             }
-            if token.balanceOf(signer).call().await? < stake {
-                let call = token.transfer(signer, stake);
+            if token.balanceOf(holder).call().await? < stake {
+                let call = token.transfer(holder, stake);
                 owner.send("transfer the stake", call.into_transaction_request()).await?;
             }
-            if owner.provider().get_balance(signer).await? < self.ether {
-                owner.send_ether(signer, self.ether).await?;
+            let gas = U256::from(REGISTRATION_ETHER).min(self.ether);
+            for (account, ether) in [(signer, self.ether), (holder, gas)] {
+                if owner.provider().get_balance(account).await? < ether {
+                    owner.send_ether(account, ether).await?;
+                }
             }
         }
         Ok(())
@@ -124,6 +136,7 @@ impl Settle {
         config: &NodeConfig,
         last: &ClusterConfig,
         contracts: &Contracts,
+        profile: Profile,
     ) -> Result<()> {
         let own =
             config.keys.validator.as_ref().map(|_| voting_key::address(config)).transpose()?;
@@ -136,20 +149,23 @@ impl Settle {
         self.check_order(config, last, &registered).wrap_err_with(|| {
             format!("this member is not registered with {} yet", contracts.consensus)
         })?;
-        let key = voting_key::local(config, "register it with `ande validator register --key`")?;
-        let account = Account::new(self.l1_rpc.as_str(), signer(&key))?;
-        let consensus = AndeConsensus::new(contracts.consensus, account.provider());
-        let stake = U256::from(consensus.config().call().await?.minStake);
-        let token = AndeToken::new(contracts.token, account.provider());
-        let call = token.approve(contracts.consensus, stake);
-        account.send("approve the stake", call.into_transaction_request()).await?;
-        let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
-        let call = AndeConsensus::registerValidatorCall {
-            p2pPeerId: member.node_id.0,
-            rpcEndpoint: endpoint,
-            stake,
+        let key = match &self.stake_keystore {
+            Some(keystore) => self.password.open(keystore)?,
+            None => {
+                let remedy = "name the owner of this member's stake with --stake-keystore";
+                ensure!(profile == Profile::Test, "this member is not registered yet: {remedy}");
+                voting_key::local(config, remedy)?
+            }
         };
         let l1 = crate::deployment::provider(&self.l1_rpc)?;
-        send(&l1, &Call::new(contracts.consensus, &call), &signer(&key)).await.map(drop)
+        let consensus = AndeConsensus::new(contracts.consensus, l1);
+        let stake = U256::from(consensus.config().call().await?.minStake);
+        let owner = Owner {
+            deployment: Deployment { url: self.l1_rpc.clone(), consensus },
+            sender: Sender::with_key(signer(&key)),
+            address: key.address(),
+        };
+        let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
+        owner.register(member.node_id.0, endpoint, stake, Some(&*voting_key::open(config)?)).await
     }
 }

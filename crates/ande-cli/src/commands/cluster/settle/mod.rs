@@ -28,6 +28,7 @@ use url::Url;
 
 use self::{
     checks::{check_bridge, check_genesis, check_history, check_order},
+    contracts::signers,
     plan::{lines, steps},
     profile::Profile,
 };
@@ -42,6 +43,7 @@ use crate::{
     deployment::{check_node_starts, signer},
     nodes::Role,
     output::{Output, note},
+    password::Password,
     send::refused,
     voting_key,
 };
@@ -53,8 +55,10 @@ use crate::{
     time. --dry-run lists the steps and how to undo each.\n\n\
     Examples:\n  \
     ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --dry-run\n  \
-    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h\n  \
-    ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD..."
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h \\\n      \
+    --stake-owners 0x70997...,0x3C44C...,0x90F79... --stake-keystore stake.json\n  \
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD... \\\n      \
+    --stake-keystore stake.json"
 )]
 pub(crate) struct Settle {
     #[command(flatten)]
@@ -69,6 +73,16 @@ pub(crate) struct Settle {
     /// Address of the consensus contract that this command deployed on another machine
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address, conflicts_with = "owner_key")]
     consensus: Option<Address>,
+    /// Accounts that will own the members' stakes, one for each member in the order of
+    /// `[[cluster]]`. Required with --owner-key, unless L1 is a development chain
+    #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = parse_address)]
+    #[arg(requires = "owner_key")]
+    stake_owners: Vec<Address>,
+    /// Keystore of the account among --stake-owners that owns this member's stake
+    #[arg(long, value_name = "FILE")]
+    stake_keystore: Option<PathBuf>,
+    #[command(flatten)]
+    password: Password,
     /// Minimum time until the contracts take over; restart all nodes before then
     #[arg(long = "in", value_name = "TIME", default_value = "2h", value_parser = parse_duration)]
     time: Duration,
@@ -153,14 +167,15 @@ impl Settle {
             self.config.path.display()
         );
         if let Some(owner) = &owner {
-            self.make_contracts(&config, &last, (owner, profile), latest).await?;
+            let stake_owners = profile.stake_owners(&self.stake_owners, &signers(&last))?;
+            self.make_contracts(&config, &last, (owner, profile), &stake_owners, latest).await?;
         }
         let (contracts, first) = self.find(&config, &last, consensus, latest).await?;
         if let Some(owner) = &owner {
             self.equip(&last, owner, &contracts).await?;
         }
         let l1 = crate::deployment::provider(&self.l1_rpc)?;
-        self.register(&config, &last, &contracts).await?;
+        self.register(&config, &last, &contracts, profile).await?;
         let chain_id = l1.get_chain_id().await?;
         self.write(&config, &contracts, chain_id, first)?;
         if let Err(error) = check_node_starts(&self.config.node().await?.since_contract()).await {
@@ -183,7 +198,7 @@ impl Settle {
                  {first}: keep an archive node until you have exported a snapshot"
             ));
         }
-        output.show(&settling, |it| it.lines(&self.l1_rpc))
+        output.show(&settling, |it| it.lines(&self.l1_rpc, self.stake_keystore.is_some()))
     }
 
     /// Returns every reason not to deploy contracts.
@@ -326,7 +341,7 @@ impl Settle {
 }
 
 impl Settling {
-    fn lines(&self, l1_rpc: &Url) -> String {
+    fn lines(&self, l1_rpc: &Url, has_stake_owners: bool) -> String {
         let Self { consensus, coordinator, first_height, next_height, registered, members, .. } =
             self;
         let mut text = format!(
@@ -338,8 +353,9 @@ impl Settling {
         );
         if !self.launched {
             let l1_rpc = ande_keys::without_secrets(l1_rpc.as_str());
+            let keystore = if has_stake_owners { " --stake-keystore FILE" } else { "" };
             text.push_str(&format!(
-                "next         on the other machines, in the order of [[cluster]]: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}\n"
+                "next         on the other machines, in the order of [[cluster]]: ande cluster settle --config node.toml --l1-rpc {l1_rpc} --consensus {consensus}{keystore}\n"
             ));
         }
         text.push_str("then         restart this node before that height\n");

@@ -1,6 +1,6 @@
 //! Chooses between the test and the production contracts.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use alloy::primitives::Address;
 use ande_devnet::{Account, Contracts, DeployPlan};
@@ -37,6 +37,26 @@ impl Profile {
             Self::Test => Contracts::first_of(owner),
             Self::Production => running_chain::addresses(owner),
         }
+    }
+
+    /// Returns the account that owns each member's stake. A voting key is always online, so it may
+    /// own its stake only in the test contracts.
+    pub(super) fn stake_owners(
+        self,
+        given: &[Address],
+        signers: &[Address],
+    ) -> Result<Vec<Address>> {
+        if given.is_empty() && self == Self::Test {
+            return Ok(signers.to_vec());
+        }
+        let separate = BTreeSet::from_iter(given.iter().filter(|it| !signers.contains(it)));
+        ensure!(
+            given.len() == signers.len() && separate.len() == given.len(),
+            "--stake-owners must name {} different accounts that are not voting keys, one for each \
+             member: create each with `ande keys new --keystore stake.json`",
+            signers.len()
+        );
+        Ok(given.to_vec())
     }
 
     /// Deploys the contracts, or resumes an interrupted deployment.
@@ -93,6 +113,16 @@ mod tests {
         assert!(error.contains("needs 1day 6h") && error.contains("lower --in"), "{error}");
         check(Profile::Production, 10_800).unwrap();
         assert!(check(Profile::Production, 7 * 8_640).is_err());
+    }
+
+    #[test]
+    fn each_member_needs_its_own_stake_owner_in_production() {
+        let [a, b, x, y] = [1, 2, 3, 4].map(Address::repeat_byte);
+        assert_eq!(Profile::Test.stake_owners(&[], &[a, b]).unwrap(), [a, b]);
+        assert_eq!(Profile::Production.stake_owners(&[y, x], &[a, b]).unwrap(), [y, x]);
+        for given in [&[][..], &[x], &[x, x], &[x, a], &[x, y, a]] {
+            assert!(Profile::Production.stake_owners(given, &[a, b]).is_err(), "{given:?}");
+        }
     }
 
     #[tokio::test]
