@@ -133,7 +133,8 @@ mod tests {
         let precommit = Vote { round: Round::new(0), ..vote(VoteType::Precommit, 1) };
         let earlier = EarlierVotes::new(vec![chain_vote(&height_sets(), &precommit).unwrap()]);
         let standby = signer(key(0)).0.honouring(earlier.clone());
-        let verifier = EngineVerifier::new(domain(), height_sets()).informing(earlier);
+        let verifier = EngineVerifier::new(domain(), height_sets())
+            .informing(earlier, ande_consensus_api::SeenVotes::default());
         let other_block = |round, by| Vote {
             round: Round::new(round),
             signer: Address(key(by).address()),
