@@ -686,7 +686,7 @@ groups:
           severity: page
         annotations:
           summary: "the load balancer has no healthy node in {{ $labels.proxy }}"
-          description: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready."
+          description: "No node returns 200 on `/lbz`. All nodes are down, draining or unable to serve reads."
           runbook: docs/runbooks/AndeLbNoServer.md
       - alert: AndeLbServerDown
         expr: "haproxy_server_status{proxy=\"be_write\", state=\"DOWN\"} == 1 or (haproxy_server_status{proxy=\"be_read\", state=\"DOWN\"} == 1 unless on (job, instance, server) haproxy_server_status{proxy=\"be_write\"})"

@@ -1331,7 +1331,7 @@ tests:
               proxy: "be_write"
             exp_annotations:
               summary: "the load balancer has no healthy node in be_write"
-              description: "No node returns 200 on `/lbz`. All nodes are down, draining or not ready."
+              description: "No node returns 200 on `/lbz`. All nodes are down, draining or unable to serve reads."
               runbook: docs/runbooks/AndeLbNoServer.md
   - name: AndeLbServerDown
     interval: 15s
