@@ -30,7 +30,7 @@ x-common: &common
 
 x-node: &node
   <<: *common
-  image: ${ANDE_IMAGE:-ande:0.3.0}
+  image: ${ANDE_IMAGE:-ande:0.4.0}
   user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
   mem_limit: ${ANDE_NODE_MEMORY:-2g}
   environment:
@@ -96,7 +96,7 @@ services:
   # Deploys the contracts and registers the validators, then ends. Does nothing when that is done.
   contracts:
     <<: *common
-    image: ${ANDE_IMAGE:-ande:0.3.0}
+    image: ${ANDE_IMAGE:-ande:0.4.0}
     user: "${ANDE_UID:-10001}:${ANDE_GID:-10001}"
     restart: "no"
     entrypoint: ["/usr/bin/ande", "init", "contracts", "--dir", "/testnet", "--l1-rpc", "http://settlement:8545"]

@@ -2,7 +2,7 @@
 # Installs the Debian package into an empty root, which gets nothing else but the files that the package
 # depends on, and runs a network of three nodes there.
 #
-#   deploy/try-package.sh target/dist/ande_0.3.0_amd64.deb
+#   deploy/try-package.sh target/dist/ande_0.4.0_amd64.deb
 #
 # Needs root and dpkg. Nothing of this machine's system is changed; the network is one of its own.
 set -euo pipefail

@@ -2,7 +2,7 @@
 # Installs the Debian package into a copy of this machine's system and boots that copy. systemd runs the
 # shipped units with all their restrictions, and try-unit-guest.sh moves the node's key into the signer and back.
 #
-#   deploy/try-unit.sh target/dist/ande_0.3.0_amd64.deb
+#   deploy/try-unit.sh target/dist/ande_0.4.0_amd64.deb
 #
 # Needs root, jq, SoftHSM, and systemd-nspawn of Debian's systemd-container. Nothing of this machine's
 # system is changed; the copy has a network of its own.

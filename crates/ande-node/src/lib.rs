@@ -55,5 +55,5 @@ pub use preflight::{
     risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk},
 };
 
-/// The version and the commit, as `--version` prints them: `0.3.0 (abcdef123456)`.
+/// The version and the commit, as `--version` prints them: `0.4.0 (abcdef123456)`.
 pub const LONG_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("ANDE_GIT_SHA"), ")");
