@@ -38,8 +38,8 @@ const RETRY_DELAYS: [Duration; 2] = [Duration::from_millis(50), Duration::from_m
 const SHOW_DELAY: Duration = Duration::from_secs(1);
 /// How long a node waits for L1 if it can do without.
 const L1_TIMEOUT: Duration = Duration::from_secs(5);
-/// A validator that decides alone starts during an L1 outage only if its last block is younger than
-/// this. An older chain may come from a backup.
+/// A validator starts during an L1 outage only once its last block is younger than this. An older
+/// chain may come from a backup, and so may the chains of all its peers.
 const RECENT_BLOCK: Duration = Duration::from_secs(60);
 /// A chain without a block for this long may need this validator's vote. The default heartbeat is
 /// shorter.
@@ -202,7 +202,7 @@ impl<H: Host> Check<'_, H> {
     /// L1 is the only witness of a validator that decides alone, and of validators that were all
     /// restored together.
     fn check_l1(&self, decided: Height, is_alone: bool, is_recent: bool) -> Result<(), Wait> {
-        let can_do_without = self.since.elapsed() >= L1_TIMEOUT && (!is_alone || is_recent);
+        let can_do_without = self.since.elapsed() >= L1_TIMEOUT && is_recent;
         match self.host.posted() {
             Posted::Never => return Ok(()),
             Posted::Unknown if !can_do_without => return Err(Wait::L1),

@@ -316,11 +316,14 @@ async fn a_restored_sole_validator_needs_the_newest_blocks_from_a_follower() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_sole_validator_with_an_old_chain_waits_out_an_l1_outage() {
+async fn only_a_validator_with_an_old_chain_waits_out_an_l1_outage() {
     let peers = [report(10, None); 3];
-    for (peers, age, wait) in
-        [(&peers[..], 3_600, None), (&[], 20, None), (&[], 3_600, Some(Wait::L1))]
-    {
+    for (peers, age, wait) in [
+        (&peers[..], 20, None),
+        (&peers[..], 3_600, Some(Wait::L1)),
+        (&[], 20, None),
+        (&[], 3_600, Some(Wait::L1)),
+    ] {
         let mut it = Validator::with(peers).await;
         it.change(|scene| (scene.posted, scene.age) = (Posted::Unknown, Duration::from_secs(age)));
         assert_eq!(it.after(4_000).await, Some(Wait::L1));
