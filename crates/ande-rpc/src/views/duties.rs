@@ -11,6 +11,8 @@ use super::problem::{Check, Problems};
 use crate::context::Context;
 
 const NO_VOTE: &str = "this node does not vote";
+/// By default, ten validators have had their turn to post a batch after this time.
+const LATE_BATCH_MINUTES: u64 = 5;
 
 pub(super) fn voting(
     context: &Context,
@@ -88,21 +90,26 @@ fn execution_client(context: &Context, problems: &mut Problems) {
     }
 }
 
-/// Returns why the contract rejects the next batch. The text holds only the contract's error and
-/// its remedy, so it is public.
+/// Returns why the contract rejects the next batch, or that the batch is late. The text holds no
+/// more than the contract's error and its remedy, so it is public.
 ///
 /// # Errors
 /// The database cannot be read.
-pub(super) async fn batch_rejection(context: &Context) -> Result<Option<String>, StoreError> {
+pub(super) async fn batch_problem(context: &Context) -> Result<Option<String>, StoreError> {
     let next = context.services.l1.borrow().tip.map_or(0, |tip| tip.index) + 1;
-    let error = context.services.store.batch_summary(next).await?.and_then(|row| row.error);
-    Ok(error.map(|error| format!("the contract rejects batch {next}: {error}")))
+    let Some(row) = context.services.store.batch_summary(next).await? else { return Ok(None) };
+    let minutes = ande_clock::now_ms().saturating_sub(row.created_at_ms) / 60_000;
+    let rejected = row.error.map(|error| format!("the contract rejects batch {next}: {error}"));
+    Ok(rejected.or_else(|| {
+        let late = || format!("batch {next} was cut {minutes} minutes ago, and is not on L1");
+        (minutes >= LATE_BATCH_MINUTES).then(late)
+    }))
 }
 
-pub(super) fn transactions(context: &Context, rejection: Option<&str>, problems: &mut Problems) {
+pub(super) fn transactions(context: &Context, batch: Option<&str>, problems: &mut Problems) {
     let services = &context.services;
-    if let Some(rejection) = rejection {
-        problems.add(Check::Batch, rejection, "see docs/runbooks/AndeBatchRefused.md");
+    if let Some(batch) = batch {
+        problems.add(Check::Batch, batch, "see docs/runbooks/AndeBatchLag.md");
     }
     if services.apis.read_only {
         let what = "this node rejects every transaction, because rpc.read_only is set";
@@ -123,7 +130,7 @@ pub(super) fn transactions(context: &Context, rejection: Option<&str>, problems:
             "restore the connection to L1; see docs/runbooks/AndeSettlementDown.md"
         }
         IngressClosed::PostingStalled { .. } => {
-            what.extend(rejection.map(|rejection| format!("; {rejection}")));
+            what.extend(batch.map(|batch| format!("; {batch}")));
             "transactions are accepted again after the next batch; see \
              docs/runbooks/AndeBatchLag.md"
         }

@@ -44,7 +44,7 @@ pub enum Check {
     L1,
     /// The L1 endpoints respond, but do not serve everything that the node needs.
     L1Endpoints,
-    /// The contract rejects the next batch.
+    /// The contract rejects the next batch, or that batch is late.
     Batch,
     /// A check of a newer version.
     #[serde(other)]

@@ -32,13 +32,13 @@ impl Readiness {
         let services = &context.services;
         let mut problems = Problems::new(audience);
         let set = tokio::time::timeout(DB_TIMEOUT, context.current_set()).await;
-        let probe = tokio::time::timeout(DB_TIMEOUT, duties::batch_rejection(context)).await;
+        let probe = tokio::time::timeout(DB_TIMEOUT, duties::batch_problem(context)).await;
         if !matches!((&set, &probe), (Ok(Ok(_)), Ok(Ok(_)))) {
             let remedy = "check the disk for load, errors and free space";
             problems.add(Check::Db, "the database does not respond", remedy);
         }
         let set = set.ok().and_then(Result::ok).flatten();
-        let (set, rejection) = (set.as_deref(), probe.ok().and_then(Result::ok).flatten());
+        let (set, batch) = (set.as_deref(), probe.ok().and_then(Result::ok).flatten());
         let view = services.view.borrow().clone();
         let lag_blocks = context.known_height(set).0.saturating_sub(context.heads().latest.0);
 
@@ -63,7 +63,7 @@ impl Readiness {
         }
         draining(context, &mut problems);
         duties::voting(context, &view, set, &mut problems);
-        duties::transactions(context, rejection.as_deref(), &mut problems);
+        duties::transactions(context, batch.as_deref(), &mut problems);
         duties::settlement(context, &mut problems);
 
         let mut problems = problems.found;

@@ -116,6 +116,20 @@ async fn a_node_that_rejects_every_transaction_is_not_ready_and_still_serves_rea
 }
 
 #[tokio::test]
+async fn a_batch_that_is_not_posted_for_minutes_is_a_problem() {
+    for (age_ms, is_late) in [(60_000, false), (360_000, true)] {
+        let mut node = Node::start().await;
+        node.block(vec![]).await;
+        let created_at_ms = ande_clock::now_ms() - age_ms;
+        let row = crate::ande::row(&node, 1, B256::ZERO, 1, 1);
+        node.store.put_batch(&ande_store::BatchRow { created_at_ms, ..row }).await.unwrap();
+        let (readyz, _, body) = ready(&node).await;
+        let warns = body["warnings"].to_string().contains("batch 1 was cut");
+        assert_eq!((readyz, warns), (200, is_late), "{body}");
+    }
+}
+
+#[tokio::test]
 async fn a_read_only_node_is_ready_and_says_that_it_rejects_transactions() {
     let apis = RpcApis { read_only: true, ..RpcApis::default() };
     let (readyz, _, body) = ready(&Node::start_evm_with(<_>::default(), apis).await).await;
