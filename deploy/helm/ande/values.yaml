@@ -94,7 +94,8 @@ signer:
     accessMode: ReadWriteOncePod
   resources:
     requests: {cpu: 100m, memory: 128Mi}
-    limits: {memory: 128Mi}
+    # Opening a keystore takes 256 MiB.
+    limits: {memory: 512Mi}
   nodeSelector: {}
   tolerations: []
 
