@@ -183,13 +183,8 @@ fn public_accounts() -> Result<Vec<Address>> {
 /// # Errors
 /// The genesis funds an account whose key is public, or has the chain ID that all test chains share.
 pub fn reject_test_genesis(text: &str) -> Result<()> {
-    #[derive(Deserialize)]
-    struct Accounts {
-        #[serde(default)]
-        alloc: BTreeMap<Address, IgnoredAny>,
-    }
-    let Accounts { alloc } = serde_json::from_str(text)?;
-    if let Some(account) = public_accounts()?.into_iter().find(|it| alloc.contains_key(it)) {
+    let allocated = allocated_accounts(text)?;
+    if let Some(account) = public_accounts()?.into_iter().find(|it| allocated.contains(it)) {
         bail!("the genesis funds {account}, whose private key is public");
     }
     ensure!(
@@ -198,6 +193,16 @@ pub fn reject_test_genesis(text: &str) -> Result<()> {
          could replay on it"
     );
     Ok(())
+}
+
+/// Returns the accounts in the `alloc` of a genesis file.
+pub(crate) fn allocated_accounts(text: &str) -> Result<Vec<Address>> {
+    #[derive(Deserialize)]
+    struct Accounts {
+        #[serde(default)]
+        alloc: BTreeMap<Address, IgnoredAny>,
+    }
+    Ok(serde_json::from_str::<Accounts>(text)?.alloc.into_keys().collect())
 }
 
 /// Adds funded accounts, and the contracts that tools expect, to a genesis.

@@ -200,6 +200,8 @@ async fn the_test_genesis_stays_on_this_machine() {
         ande_execution::EvmGenesis::from_json(&fs::read_to_string(&file).unwrap()).unwrap();
     assert_eq!((genesis.chain_id(), genesis.uncovered()), (424_242, wei(1_000_000)));
     assert_rejected(init(&format!("--chain-id 7 --fund {THIEF}")).await, "another --dir");
+    let other = format!("--chain-id 424242 --fund {REAL_BRIDGE}");
+    assert_rejected(init(&other).await, "does not fund");
 
     // An earlier release made such clusters, whose genesis cannot change any more.
     ande_devnet::write_genesis(file.parent().unwrap(), Executor::Evm, L2_CHAIN_ID).unwrap();

@@ -10,7 +10,10 @@ use serde_json::Value;
 use super::MachinesOptions;
 use crate::{
     contracts::wei,
-    genesis::{empty_genesis, funded_genesis, genesis_file, read_genesis, reject_test_genesis},
+    genesis::{
+        allocated_accounts, empty_genesis, funded_genesis, genesis_file, read_genesis,
+        reject_test_genesis,
+    },
     node_config::CONFIG_FILE,
     ports::is_loopback,
 };
@@ -24,7 +27,7 @@ const REMEDY: &str = "other machines can reach these endpoints, so the cluster n
 /// cluster keeps its genesis.
 ///
 /// # Errors
-/// The existing cluster has another chain ID, or the file cannot be written.
+/// The existing cluster has another chain ID or does not fund `accounts`, or the file cannot be written.
 pub fn write_cluster_genesis(
     dir: &Path,
     options: &MachinesOptions,
@@ -38,6 +41,15 @@ pub fn write_cluster_genesis(
             dir.display(),
             existing.chain_id()
         );
+        let text = ande_keys::read_text(&genesis_file(&dir.join("node-1")))?;
+        let allocated = allocated_accounts(&text)?;
+        if let Some(account) = accounts.iter().find(|it| !allocated.contains(it)) {
+            bail!(
+                "the cluster in {} keeps its genesis, which does not fund {account}: choose another \
+                 --dir for a new chain",
+                dir.display()
+            );
+        }
         return Ok(());
     }
     let empty = empty_genesis(Fork::LATEST, chain_id, ande_node::REACHABLE_GAS_LIMIT);

@@ -124,7 +124,11 @@ impl Propose {
         let mut first = Height(latest + 1 + u64::try_from(blocks)?);
         let key = read_validator_key(&self.owner_key)?;
         match owner(&config.l1).await {
-            Ok(owner) => ensure!(owner == key.address(), "the owner of the contract is {owner}"),
+            Ok(owner) => ensure!(
+                owner == key.address(),
+                "the owner of the contract is {owner}: pass that account's key, or, if it is a timelock, \
+                 have it transfer the ownership to a key first"
+            ),
             // Without L1, the chain stalls after the last epoch whose validator set is known.
             Err(_) => {
                 first = first.min(last_named_height(&config).await?.next());

@@ -147,7 +147,12 @@ impl Settle {
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
             if self.owner_key.is_some() {
-                for error in self.obstacles(&config, &last, latest).await {
+                let profile = Profile::of(&self.l1_rpc).await;
+                let owners = profile.map(|it| it.stake_owners(&self.stake_owners, &signers(&last)));
+                // An L1 that does not respond is among the obstacles.
+                let wrong_owners = owners.ok().and_then(Result::err);
+                let obstacles = self.obstacles(&config, &last, latest).await;
+                for error in wrong_owners.into_iter().chain(obstacles) {
                     note(&format!("{error:#}"));
                 }
             }

@@ -27,7 +27,7 @@ pub(super) fn steps(last: &ClusterConfig, first: u64, bridge: Option<Address>) -
                 "register the {members} members, each from its own machine and in the order of \
                  [[cluster]]; the last registration launches the contracts"
             ),
-            "`ande validator exit` on each machine, and `ande validator claim` later",
+            "`ande validator exit` with the key that owns each stake, and `ande validator claim` later",
         ),
         step(
             "add the contracts to [l1] in each node.toml, and restart the nodes one at a time"
