@@ -101,7 +101,7 @@ impl Kubelet {
 
     fn localize(&mut self, pod: &str, text: &str) -> Result<String> {
         let root = self.root(pod).display().to_string();
-        let text = self.resolve(text)?.replace("0.0.0.0", &self.address(pod));
+        let text = self.resolve(text)?.replace("0.0.0.0:", &format!("{}:", self.address(pod)));
         Ok(PATHS.iter().fold(text, |text, path| text.replace(path, &format!("{root}{path}"))))
     }
 
