@@ -319,8 +319,12 @@ impl TestL1 {
     /// Makes the coordinator one of an earlier release, which does not know this selector or event.
     pub async fn take_from_coordinator(&self, signature: &[u8]) {
         let mut code = self.client().code(self.coordinator).await.unwrap().to_vec();
-        let at = code.windows(signature.len()).position(|bytes| bytes == signature).unwrap();
-        code[at + signature.len() - 1] ^= 1;
+        let find = |code: &[u8]| code.windows(signature.len()).position(|bytes| bytes == signature);
+        assert!(find(&code).is_some(), "the coordinator lacks the signature");
+        // A selector occurs twice if the dispatcher's binary search splits at it.
+        while let Some(at) = find(&code) {
+            code[at + signature.len() - 1] ^= 1;
+        }
         self.rpc("anvil_setCode", (self.coordinator, alloy::primitives::Bytes::from(code))).await;
     }
 
