@@ -109,7 +109,7 @@ impl Owner {
 
     /// Approves the stake and registers a validator that votes with `voting`, or on a local L1
     /// with the owner's own key.
-    pub(crate) async fn register(
+    pub(super) async fn register(
         &self,
         node: B256,
         endpoint: String,
@@ -122,6 +122,17 @@ impl Owner {
              --signer-key"
         );
         self.require_apart(voting.map_or(self.address, StatementSigner::validator)).await?;
+        self.send_registration(node, endpoint, stake, voting).await
+    }
+
+    /// Works like [`Self::register`], for a caller that has checked the choice of the owner.
+    pub(crate) async fn send_registration(
+        &self,
+        node: B256,
+        endpoint: String,
+        stake: U256,
+        voting: Option<&dyn StatementSigner>,
+    ) -> Result<()> {
         self.approve(stake).await?;
         let Some(voting) = voting.filter(|key| key.validator() != self.address) else {
             let call = AndeConsensus::registerValidatorCall {

@@ -166,6 +166,7 @@ impl Settle {
             address: key.address(),
         };
         let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
-        owner.register(member.node_id.0, endpoint, stake, Some(&*voting_key::open(config)?)).await
+        let voting = voting_key::open(config)?;
+        owner.send_registration(member.node_id.0, endpoint, stake, Some(&*voting)).await
     }
 }

@@ -55,10 +55,8 @@ use crate::{
     time. --dry-run lists the steps and how to undo each.\n\n\
     Examples:\n  \
     ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --dry-run\n  \
-    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h \\\n      \
-    --stake-owners 0x70997...,0x3C44C...,0x90F79... --stake-keystore stake.json\n  \
-    ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD... \\\n      \
-    --stake-keystore stake.json"
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --owner-key owner.key --in 2h\n  \
+    ande cluster settle --config node.toml --l1-rpc https://l1.example --consensus 0x5FbD..."
 )]
 pub(crate) struct Settle {
     #[command(flatten)]
