@@ -1,14 +1,14 @@
 //! TCP proxies that can cut one process off. A cut connection stays open and carries nothing, as in a
 //! real partition.
 
-use std::{fs, net::SocketAddr};
+use std::{collections::HashSet, fs, net::SocketAddr, path::Path};
 
 use eyre::Result;
 use tokio::{
     io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _},
     net::{TcpListener, TcpStream},
     sync::watch,
-    task::JoinSet,
+    task::{JoinSet, spawn_blocking},
 };
 
 /// One side of a partition.
@@ -20,22 +20,40 @@ pub(super) struct Isolated {
     pub(super) process: Option<u32>,
 }
 
+#[derive(Clone, Default)]
+struct Partition {
+    isolated: Isolated,
+    /// The local ports that the isolated process had when the partition began.
+    ports: HashSet<u16>,
+}
+
 #[derive(Default)]
 pub(super) struct Network {
-    pub(super) isolated: watch::Sender<Isolated>,
+    partition: watch::Sender<Partition>,
     proxies: JoinSet<()>,
 }
 
 impl Network {
+    pub(super) async fn isolate(&self, isolated: Isolated) -> Result<()> {
+        let ports = local_ports(isolated.process).await?;
+        self.partition.send_replace(Partition { isolated, ports });
+        Ok(())
+    }
+
+    pub(super) fn heal(&self) {
+        self.partition.send_replace(Partition::default());
+    }
+
     /// Starts a proxy to `target`, and returns its address.
     pub(super) async fn proxy(&mut self, target: String) -> Result<String> {
         let address = super::free_address()?;
-        let (listener, isolated) = (TcpListener::bind(&address).await?, self.isolated.subscribe());
+        let listener = TcpListener::bind(&address).await?;
+        let partition = self.partition.subscribe();
         self.proxies.spawn(async move {
             let mut connections = JoinSet::new();
             while let Ok((client, from)) = listener.accept().await {
                 while connections.try_join_next().is_some() {}
-                connections.spawn(carry(client, from, target.clone(), isolated.clone()));
+                connections.spawn(carry(client, from, target.clone(), partition.clone()));
             }
         });
         Ok(address)
@@ -46,15 +64,18 @@ async fn carry(
     mut client: TcpStream,
     from: SocketAddr,
     target: String,
-    mut isolated: watch::Receiver<Isolated>,
+    mut partition: watch::Receiver<Partition>,
 ) -> Result<()> {
-    let is_cut = |it: &Isolated| {
-        it.targets.contains(&target) || it.process.is_some_and(|process| owns(process, from))
+    let is_cut = |partition: &Partition| {
+        partition.isolated.targets.contains(&target) || partition.ports.contains(&from.port())
     };
-    let (open, is_open) = watch::channel(!is_cut(&isolated.borrow_and_update()));
+    // This connection may be newer than the partition's list of ports.
+    let mut current = partition.borrow_and_update().clone();
+    current.ports = local_ports(current.isolated.process).await?;
+    let (open, is_open) = watch::channel(!is_cut(&current));
     let follow = async {
-        while isolated.changed().await.is_ok() {
-            open.send_replace(!is_cut(&isolated.borrow_and_update()));
+        while partition.changed().await.is_ok() {
+            open.send_replace(!is_cut(&partition.borrow_and_update()));
         }
     };
     let forward = async {
@@ -89,16 +110,17 @@ async fn copy(
     }
 }
 
-/// Whether a process has the socket with this local address.
-fn owns(process: u32, address: SocketAddr) -> bool {
-    let table = fs::read_to_string("/proc/net/tcp").unwrap_or_default();
-    let port = format!(":{:04X}", address.port());
-    let rows = table.lines().map(|row| Vec::from_iter(row.split_whitespace()));
-    let sockets: Vec<_> = rows
-        .filter(|row| row[1].ends_with(&port))
-        .map(|row| format!("socket:[{}]", row[9]))
-        .collect();
-    let files = fs::read_dir(format!("/proc/{process}/fd")).into_iter().flatten().flatten();
-    let mut links = files.filter_map(|file| fs::read_link(file.path()).ok());
-    links.any(|link| sockets.iter().any(|socket| link.as_os_str() == socket.as_str()))
+/// Returns the local TCP ports of a process. The kernel lists every socket of the machine, which is
+/// slow beside other clusters and must not block the one thread that runs the test and its proxies.
+async fn local_ports(process: Option<u32>) -> Result<HashSet<u16>> {
+    let Some(process) = process else { return Ok(HashSet::new()) };
+    spawn_blocking(move || {
+        let files = fs::read_dir(format!("/proc/{process}/fd"))?.flatten();
+        let links: HashSet<_> = files.filter_map(|file| fs::read_link(file.path()).ok()).collect();
+        let table = fs::read_to_string("/proc/net/tcp")?;
+        let rows = table.lines().map(|row| Vec::from_iter(row.split_whitespace()));
+        let own = rows.filter(|row| links.contains(Path::new(&format!("socket:[{}]", row[9]))));
+        Ok(own.filter_map(|row| u16::from_str_radix(row[1].split_once(':')?.1, 16).ok()).collect())
+    })
+    .await?
 }

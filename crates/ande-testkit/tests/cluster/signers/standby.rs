@@ -254,12 +254,11 @@ impl Pair {
             }
             (_, None) => Isolated { targets: self.listen.to_vec(), process: None },
         };
-        self.network.isolated.send_replace(isolated);
-        Ok(())
+        self.network.isolate(isolated).await
     }
 
     fn heal(&mut self, cluster: &mut TestCluster, node: Option<usize>, fault: Fault) -> Result<()> {
-        self.network.isolated.send_replace(Isolated::default());
+        self.network.heal();
         match (fault, node) {
             (Fault::Kill, Some(node)) => cluster.restart(node),
             (Fault::Kill, None) => self.signer.start(),
