@@ -1,14 +1,14 @@
-//! The numbers of attempts to post a batch.
+//! The numbers of the attempts to post a batch.
 //!
-//! Those of different posters differ, because each may hold other data for the same content: the place in the
-//! committee, then in steps of its size. Each has only a few: otherwise one of them could use up those that sign guards
-//! remember, and nobody could post the batch any more.
+//! Two posters may hold different data for the same content, so each has its own numbers: its index
+//! in the committee, and then steps of the committee's size. Each poster has only a few. Otherwise
+//! one could use up the attempts that slashing protection remembers, and nobody could post the batch.
 
 use alloy_primitives::Address;
 use ande_primitives::{Committee, Member};
 
-/// Attempts that are signed for one batch, over all posters; in a larger set each has one. Guards of all releases remember
-/// as many.
+/// The number of attempts that validators sign for one batch, over all posters. In a larger set each
+/// poster has one. Slashing protection remembers this many.
 const MAX_ATTEMPTS: u32 = 64;
 
 fn size(committee: &Committee) -> u32 {
@@ -21,10 +21,19 @@ pub fn first(committee: &Committee, signer: Address) -> u32 {
     u32::try_from(committee.index_of(signer).unwrap_or(0)).unwrap_or(0)
 }
 
-/// The same poster's next one; none when nobody would sign it.
+/// Returns the same poster's next attempt, unless nobody would sign it.
 #[must_use]
 pub fn next(committee: &Committee, attempt: u32) -> Option<u32> {
     attempt.checked_add(size(committee)).filter(|next| is_allowed(committee, *next))
+}
+
+/// Returns the lowest attempt with which a poster may post a batch for which its slashing protection
+/// is incomplete. The process that lost those records started from [`first`], so it is very unlikely
+/// to have reached the second half of its attempts. A poster with a single attempt has no such half.
+#[must_use]
+pub fn first_after_loss(committee: &Committee, signer: Address) -> Option<u32> {
+    let skipped = MAX_ATTEMPTS / size(committee) / 2;
+    (skipped > 0).then(|| first(committee, signer) + skipped * size(committee))
 }
 
 pub(crate) fn poster(committee: &Committee, attempt: u32) -> Option<&Member> {
@@ -54,6 +63,10 @@ mod tests {
             assert_eq!(own.len(), each, "{members}");
             let is_own = |it: &u32| poster(&committee, *it) == Some(&last);
             assert!(own.iter().all(|it| is_own(it) && is_allowed(&committee, *it)), "{own:?}");
+            assert_eq!(
+                first_after_loss(&committee, last.signer),
+                (each > 1).then(|| own[each / 2])
+            );
         }
     }
 }

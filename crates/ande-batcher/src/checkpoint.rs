@@ -85,11 +85,12 @@ impl CheckpointService {
         from: NodeId,
         header: &BatchHeader,
     ) -> Result<(), PeerRefusal> {
-        let answer = match check_distance(&self.view, header) {
-            Ok(()) => self.compare(header).await,
-            Err(refusal) => Err(refusal),
+        let answer = async {
+            check_distance(&self.view, header)?;
+            self.compare(header).await?;
+            self.check_records(header).await
         };
-        answer.inspect_err(|refusal| log_refusal(header.batch_index, from, refusal))
+        answer.await.inspect_err(|refusal| log_refusal(header.batch_index, from, refusal))
     }
 
     /// Handles a peer's request for a signature.
@@ -144,6 +145,7 @@ impl CheckpointService {
         if !attempt::is_allowed(&set.committee, attempt) {
             return Err(PeerRefusal::Invalid(format!("attempt {attempt} is too high")));
         }
+        self.check_records(&request.header).await?;
         self.check_refundable(request, &set, poster.signer).await
     }
 
@@ -204,6 +206,11 @@ impl CheckpointService {
     pub async fn sign(&self, mut request: CheckpointRequest) -> Result<Signature, PeerRefusal> {
         request.check_hashes().map_err(|reason| PeerRefusal::Invalid(reason.to_owned()))?;
         let set = self.set_to_sign_in(&request.header).await?;
+        if self.may_have_signed(&request.header).await?
+            && request.checkpoint.attempt < self.lowest_attempt(&request.header, &set).await?
+        {
+            return Err(records_lost(&request.header));
+        }
         if !request.is_whole() {
             request.data = self.whole_data(&request).await?;
         }
@@ -253,13 +260,32 @@ impl CheckpointService {
             let reason = format!("{me} is not in the validator set of epoch {}", set.epoch);
             return Err(PeerRefusal::Invalid(reason));
         }
-        // A sole validator's signatures leave its node only in its own L1 transactions, and nobody
-        // else could sign the batch.
-        if set.committee.size() > 1 {
-            let checked = self.signer.check_batch(header).await;
-            checked.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
-        }
         Ok(set)
+    }
+
+    /// Returns the lowest attempt of its own that this node may sign for a batch.
+    pub(crate) async fn lowest_attempt(
+        &self,
+        header: &BatchHeader,
+        set: &EpochSet,
+    ) -> Result<u32, PeerRefusal> {
+        let (committee, own) = (&set.committee, self.signer.address());
+        if !self.may_have_signed(header).await? {
+            return Ok(attempt::first(committee, own));
+        }
+        attempt::first_after_loss(committee, own).ok_or_else(|| records_lost(header))
+    }
+
+    /// A peer may hold a signature that this node's records lack, and could provoke an equivocation.
+    /// The node can still post such a batch itself, because its signature then leaves it only in a
+    /// certificate, under an attempt that it has not used before.
+    async fn check_records(&self, header: &BatchHeader) -> Result<(), PeerRefusal> {
+        if self.may_have_signed(header).await? { Err(records_lost(header)) } else { Ok(()) }
+    }
+
+    async fn may_have_signed(&self, header: &BatchHeader) -> Result<bool, PeerRefusal> {
+        let answer = self.signer.may_have_signed(header).await;
+        answer.map_err(|error| PeerRefusal::Unavailable(error.to_string()))
     }
 
     /// Compares a header with this node's batch, cutting that batch first if the chain completes
@@ -425,6 +451,14 @@ fn check_distance(view: &watch::Receiver<L1View>, header: &BatchHeader) -> Resul
         )));
     }
     Ok(())
+}
+
+fn records_lost(header: &BatchHeader) -> PeerRefusal {
+    PeerRefusal::Unavailable(format!(
+        "it may have signed batch {} before its slashing protection was lost or restored, so it \
+         signs this batch only as the poster",
+        header.batch_index
+    ))
 }
 
 fn log_refusal(batch: u64, from: NodeId, refusal: &PeerRefusal) {

@@ -103,22 +103,29 @@ impl Preparer {
         Ok(row.map(|row| (row, bundle)))
     }
 
-    /// Gives the row an attempt number of this node. A batch that was cut under a previous key has
-    /// an attempt that peers would not sign for this node.
+    /// Gives the row an attempt number that this node may use. A batch that was cut under a previous
+    /// key has an attempt that peers would not sign for this node.
     async fn with_own_attempt(
         &self,
         row: BatchRow,
         set: &EpochSet,
     ) -> Result<Option<BatchRow>, BatcherError> {
-        let (committee, own) = (&set.committee, self.signer.address());
-        if row.qc.is_some()
-            || attempt::poster(committee, row.attempt).is_some_and(|it| it.signer == own)
-        {
+        if row.qc.is_some() {
+            return Ok(Some(row));
+        }
+        let lowest = self.service.lowest_attempt(&row.header, set).await.map_err(|refusal| {
+            BatcherError::OwnSignature {
+                index: row.header.batch_index,
+                reason: refusal.to_string(),
+            }
+        })?;
+        let poster = attempt::poster(&set.committee, row.attempt).map(|member| member.signer);
+        if poster == Some(self.signer.address()) && row.attempt >= lowest {
             return Ok(Some(row));
         }
         let change = |row: &mut BatchRow| {
             if row.qc.is_none() {
-                row.attempt = attempt::first(committee, own);
+                row.attempt = lowest;
             }
         };
         self.ledger.update(row.header.batch_index, row.header.content_hash(), change).await

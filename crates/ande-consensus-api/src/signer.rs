@@ -85,9 +85,9 @@ pub trait ConsensusSigner: Send + Sync + 'static {
     /// Signs a vote or proposal.
     async fn sign_vote(&self, vote: &Vote) -> Result<Signature, SignError>;
 
-    /// Fails if the key may have signed a checkpoint of this batch that its records lack.
-    async fn check_batch(&self, _: &BatchHeader) -> Result<(), SignError> {
-        Ok(())
+    /// Returns whether the key may have signed a checkpoint of this batch that its records lack.
+    async fn may_have_signed(&self, _: &BatchHeader) -> Result<bool, SignError> {
+        Ok(false)
     }
 
     /// Signs a checkpoint.

@@ -64,7 +64,12 @@ impl Poster {
             let Some(rank) = posting_rank(&batch.set, &batch.built.header, address) else {
                 continue;
             };
-            let first = attempt::first(&batch.set.committee, address);
+            let first = match self.signer.may_have_signed(&batch.built.header).await {
+                Ok(false) => Some(attempt::first(&batch.set.committee, address)),
+                Ok(true) => attempt::first_after_loss(&batch.set.committee, address),
+                Err(_) => None,
+            };
+            let Some(first) = first else { continue };
             let (_, mut number, due) = retry
                 .filter(|(parent, ..)| *parent == tip.hash)
                 .unwrap_or((tip.hash, first, batch.cut_at + u64::from(rank) * TAKEOVER_MS));
@@ -131,11 +136,11 @@ impl Poster {
         };
         let (mut signatures, mut signed, mut conflict) = (Vec::new(), Group::default(), Ok(()));
         for peer in agreeing {
-            let sign = async {
-                peer.signer.check_batch(header).await?;
-                peer.signer.sign_checkpoint(&checkpoint).await
-            };
-            match sign.await {
+            let is_poster = peer.process.node.index == self.process.node.index;
+            if !is_poster && peer.signer.may_have_signed(header).await.unwrap_or(true) {
+                continue;
+            }
+            match peer.signer.sign_checkpoint(&checkpoint).await {
                 Ok(signature) => {
                     signatures.push((peer.signer.address(), signature));
                     signed.add(peer.process.node.key);

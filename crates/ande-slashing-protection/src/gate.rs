@@ -20,7 +20,7 @@ pub(crate) const fn position(slot: HighWater) -> Position {
     (slot.era, slot.height)
 }
 
-/// What the start-up has found, and what the process has signed since.
+/// The findings of the start-up, and the process's highest vote since.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
     /// The others had decided the heights up to this one when the process started.
@@ -130,17 +130,10 @@ impl ConsensusSigner for GatedSigner {
         self.inner.sign_vote(vote).await
     }
 
-    async fn check_batch(&self, batch: &BatchHeader) -> Result<(), SignError> {
+    async fn may_have_signed(&self, batch: &BatchHeader) -> Result<bool, SignError> {
         let mut limits = self.limits.subscribe();
         drop(tokio::time::timeout(OPEN_TIMEOUT, limits.wait_for(Option::is_some)).await);
-        if Some((batch.era, batch.end_height)) <= self.limits()?.closed {
-            return Err(SignError::Unavailable(format!(
-                "it may have signed batch {} before its slashing protection was lost or restored; \
-                 the other validators must sign this batch",
-                batch.batch_index
-            )));
-        }
-        Ok(())
+        Ok(Some((batch.era, batch.end_height)) <= self.limits()?.closed)
     }
 
     async fn sign_checkpoint(&self, checkpoint: &Checkpoint) -> Result<Signature, SignError> {

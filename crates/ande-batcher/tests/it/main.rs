@@ -18,4 +18,5 @@ mod pools;
 mod posting;
 mod posting_key;
 mod relayed;
+mod restored;
 mod staging;

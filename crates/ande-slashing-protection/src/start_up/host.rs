@@ -1,4 +1,4 @@
-//! What the start-up needs from the node, and the reasons for which it waits.
+//! The services of the node that the start-up uses, and the reasons for which it waits.
 
 use std::{fmt, sync::Arc, time::Duration};
 
@@ -79,7 +79,7 @@ pub enum Posted {
     UpTo(Height),
 }
 
-/// What a validator's node knows about the validator that asks.
+/// A peer's knowledge of the validator that asks.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct PeerReport {
     /// The era and height of the node's last block.

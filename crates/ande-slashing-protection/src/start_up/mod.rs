@@ -10,7 +10,8 @@
 //! * It signs no new vote for a height that is already decided.
 //! * A reported vote above the records proves that they are behind, and no peer can forge one. The
 //!   node then waits until the key has missed a height, because the other process may still run.
-//!   It *closes* the heights so far: the key never signs a vote or a batch for them.
+//!   It *closes* the heights so far: the key never signs a vote for them, and signs their batches
+//!   only as their poster.
 
 mod host;
 mod peers;

@@ -222,7 +222,7 @@ async fn an_ordinary_restart_votes_at_once_where_three_of_four_are_needed() {
     assert_eq!(it.after(1).await, None);
     assert!(it.signs(10, 0).await, "the WAL's replay asks for this vote again");
     assert!(!it.signs(14, 0).await && it.signs(15, 0).await);
-    it.gate.check_batch(&batch(8)).await.unwrap();
+    assert!(!it.gate.may_have_signed(&batch(8)).await.unwrap());
 }
 
 #[tokio::test(start_paused = true)]
@@ -248,8 +248,8 @@ async fn a_restored_node_lets_a_height_pass_and_signs_no_earlier_batch() {
     it.restart();
     it.change(|scene| scene.wal = Some(Height(23)));
     assert_eq!(it.after(1).await, None);
-    it.gate.check_batch(&batch(22)).await.unwrap_err();
-    it.gate.check_batch(&batch(23)).await.unwrap();
+    assert!(it.gate.may_have_signed(&batch(22)).await.unwrap());
+    assert!(!it.gate.may_have_signed(&batch(23)).await.unwrap());
 }
 
 #[tokio::test(start_paused = true)]
@@ -297,7 +297,7 @@ async fn a_vote_from_another_process_stops_all_signing() {
     };
     assert!(!notices(&it, 11).await && notices(&it, 12).await);
     assert!(!it.signs(13, 0).await);
-    it.gate.check_batch(&batch(13)).await.unwrap_err();
+    assert!(it.gate.may_have_signed(&batch(13)).await.unwrap());
     it.restart();
     it.change(|scene| scene.reports[2] = None);
     assert_eq!(it.after(5_000).await, Some(Wait::Block(Height(12))));

@@ -69,8 +69,7 @@ async fn a_restored_validator_and_a_second_copy_sign_nothing_twice() -> Result<(
             wait_log(cluster, twin, "another process runs with this validator's keys").await?;
             wait_log(cluster, RESTORED, "the slashing protection lacked this vote").await?;
 
-            // Blocks and batches now need both validators. The restored one signs only new batches.
-            cluster.wait_batched(cluster.height().await, LIMIT).await?;
+            // Blocks and batches now need both validators.
             cluster.kill(3).await?;
             let height = cluster.height().await + 2;
             cluster.wait_height(0, height, LIMIT).await?;

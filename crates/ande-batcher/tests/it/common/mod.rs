@@ -1,6 +1,7 @@
 //! A settlement chain, an L2 chain made by hand, and nodes that run everything but consensus.
 
 pub mod derivation;
+mod restored;
 
 use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
 
@@ -254,6 +255,8 @@ pub struct Node {
     pub endpoint: Option<Liar>,
     /// Bytes of data in each request for its signature.
     pub sent: watch::Sender<Vec<usize>>,
+    /// Whether its slashing protection may lack signatures of any batch.
+    pub is_restored: bool,
     dir: tempfile::TempDir,
     pub running: Option<Running>,
 }
@@ -267,8 +270,9 @@ impl Node {
         assert!(self.running.is_none());
         let store = open_store(l1, &self.dir.path().join("data")).await;
         let guard = self.dir.path().join("guard");
+        let signer = GuardedSigner::open(self.validator.key.clone(), l1.domain(), &guard).unwrap();
         let signer: Arc<dyn ConsensusSigner> =
-            Arc::new(GuardedSigner::open(self.validator.key.clone(), l1.domain(), &guard).unwrap());
+            if self.is_restored { Arc::new(restored::Restored(signer)) } else { Arc::new(signer) };
         let shutdown = CancellationToken::new();
         let mut config = l1.config(self.finality);
         if let Some(endpoint) = &self.endpoint {
@@ -486,6 +490,7 @@ impl Cluster {
                 layer: None,
                 endpoint: None,
                 sent: watch::Sender::default(),
+                is_restored: false,
                 dir: tempfile::tempdir().unwrap(),
                 running: None,
             };
