@@ -236,8 +236,8 @@ mod tests {
         assert!(signer.sign_vote(unknown).await.unwrap().signature.is_withheld());
     }
 
-    /// An engine log that says whether it could be written.
-    struct Log(bool);
+    /// A WAL that can or cannot be written, and that reports the height of each entry.
+    struct Log(bool, mpsc::UnboundedSender<EngineHeight>);
 
     #[async_trait::async_trait]
     impl Actor for Log {
@@ -259,6 +259,9 @@ mod tests {
             message: Self::Msg,
             (): &mut (),
         ) -> Result<(), ActorProcessingErr> {
+            if let WalMsg::Append(height, ..) = &message {
+                self.1.send(*height)?;
+            }
             let (WalMsg::Flush(reply) | WalMsg::Append(_, _, reply)) = message else {
                 return Err("not expected".into());
             };
@@ -272,12 +275,23 @@ mod tests {
         let (signer, mut reports) = signer(key(0));
         // The guard would refuse the second block if it had seen the first.
         for (is_written, hash) in [(false, 1), (true, 2)] {
-            let (log, _) = Actor::spawn(None, Log(is_written), ()).await.unwrap();
+            let (entries, _written) = mpsc::unbounded_channel();
+            let (log, _) = Actor::spawn(None, Log(is_written, entries), ()).await.unwrap();
             let logged = LoggedSigner::new(signer.clone(), log);
             let signed = logged.sign_vote(vote(VoteType::Prevote, hash)).await.unwrap();
             assert_eq!(signed.signature.is_withheld(), !is_written);
             assert_eq!(reports.try_recv().is_ok(), !is_written);
         }
+    }
+
+    /// Malachite writes nothing during a replay, so the next recovery would miss such a vote.
+    #[tokio::test]
+    async fn a_vote_that_a_replay_may_derive_is_written_to_the_wal() {
+        let (entries, mut written) = mpsc::unbounded_channel();
+        let (log, _) = Actor::spawn(None, Log(true, entries), ()).await.unwrap();
+        let logged = LoggedSigner::new(signer(key(0)).0, log);
+        logged.sign_vote(vote(VoteType::Prevote, 1)).await.unwrap();
+        assert_eq!(written.try_recv(), Ok(EngineHeight(7)));
     }
 
     #[tokio::test]
