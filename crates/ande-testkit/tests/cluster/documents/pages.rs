@@ -170,7 +170,11 @@ async fn variables(cluster: &TestCluster) -> Result<BTreeMap<&'static str, Strin
     bank.send_ether(deployer.address(), parse_ether("10")?).await?;
     let validator = PrivateKeySigner::random();
     bank.send_ether(validator.address(), parse_ether("10")?).await?;
+    let stake_owner = PrivateKeySigner::random();
+    bank.send_ether(stake_owner.address(), parse_ether("10")?).await?;
     Ok(BTreeMap::from([
+        ("STAKE_OWNER", stake_owner.address().to_string()),
+        ("STAKE_OWNER_KEY", secret(&stake_owner)),
         ("ETH_KEYSTORE", keystore.join("me").display().to_string()),
         ("ETH_PASSWORD", password.display().to_string()),
         ("ME", newcomer.address().to_string()),
