@@ -1,5 +1,16 @@
 import * as sdk from '@ande/sdk'
-import { createWalletClient, erc20Abi, getAddress, http, parseEther, toHex, zeroHash } from 'viem'
+import {
+  createClient,
+  createWalletClient,
+  custom,
+  erc20Abi,
+  getAddress,
+  http,
+  parseEther,
+  toFunctionSelector,
+  toHex,
+  zeroHash,
+} from 'viem'
 import { generatePrivateKey, privateKeyToAddress } from 'viem/accounts'
 import { describe, expect, test } from 'vitest'
 import { deployToken } from '../../test-support/contracts.js'
@@ -74,6 +85,16 @@ describe.concurrent('the bridge', () => {
       symbol: 'GLD',
       decimals: 18,
       isDeployed: true,
+    })
+    // A node that overstates the decimals would multiply the amounts that a user types.
+    const request = (call: { method: string; params?: unknown }) =>
+      JSON.stringify(call).includes(toFunctionSelector('decimals()'))
+        ? Promise.resolve(toHex(30, { size: 32 }))
+        : l2Client.request(call as never)
+    const liar = createClient({ chain: targetChain, transport: custom({ request }) })
+    expect(await sdk.getTokenPair(l1, { l2Client: liar, token })).toEqual({
+      ...pair,
+      decimals: null,
     })
     const { total } = await sdk.getTokenPairs(l1, { l2Client, count: 1 })
     const newest = await sdk.getTokenPairs(l1, { l2Client, offset: Math.max(0, total - 10) })
