@@ -22,9 +22,8 @@ const ENDPOINTS: [&str; 6] = [
     "execution_client.builder_url",
     "celestia.url",
 ];
-/// Prefixes of the keys that hold the path of a secret file.
-const SECRET_FILES: [&str; 4] =
-    ["keys.", "celestia.token", "ops.admin_token_file", "execution_client.jwt_secret"];
+/// The only key whose proper value looks like a private key.
+const BLOCK_HASH: &str = "attester.trusted_block";
 
 /// A value and where it was set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -65,11 +64,11 @@ pub fn explain(file: &Path) -> Result<Vec<Setting>, ConfigError> {
             Origin::Environment => "environment".to_owned(),
             Origin::Network => raw.network.clone().unwrap_or_default().display().to_string(),
         };
-        let is_shown = |name: &str| !is_secret(&file.with_file_name(name));
-        let names_file = SECRET_FILES.iter().any(|start| key.starts_with(start));
+        // A user may have pasted a private key in place of a file name or an address.
+        let is_key = |text: &str| key != BLOCK_HASH && is_secret(&file.with_file_name(text));
         let value = match value {
             _ if ENDPOINTS.contains(&key) => hidden(value),
-            Value::String(name) if names_file && !is_shown(name) => "(hidden)".into(),
+            Value::String(text) if is_key(text) => "(hidden)".into(),
             _ => value.clone(),
         };
         settings.push(Setting { key: key.to_owned(), value, origin });
@@ -124,6 +123,11 @@ mod tests {
         assert_eq!(of("follow.sources").value[0], "https://node.example/(hidden)");
         assert_eq!([&of("celestia.token").value, &of("keys.node").value], ["(hidden)", "node.key"]);
         assert_eq!(of("keys.validator").value, Value::Null);
+        let hex = format!("0x{}", "ab".repeat(32));
+        let text = format!("[l1]\nconsensus = \"{hex}\"\n[attester]\ntrusted_block = \"{hex}\"");
+        std::fs::write(&file, text).unwrap();
+        let shown = explain(&file).unwrap().into_iter().filter(|setting| setting.value == hex);
+        assert_eq!(Vec::from_iter(shown.map(|setting| setting.key)), [BLOCK_HASH]);
         std::fs::write(&file, "[l1]\nchain = 7").unwrap();
         assert!(explain(&file).unwrap_err().to_string().contains("chain"));
     }

@@ -8,7 +8,7 @@ use alloy_primitives::{Address, B128, B256};
 const KEY_LENGTH: usize = 20;
 /// The base64 prefix of every JSON Web Token.
 const TOKEN_START: &str = "eyJ";
-/// What a message shows in place of a secret.
+/// The text that replaces a secret in a message.
 const HIDDEN: &str = "(hidden)";
 /// The beginnings of serde's and figment's messages that quote a rejected value.
 const QUOTING: [&str; 3] = ["invalid type", "invalid value", "unknown variant"];

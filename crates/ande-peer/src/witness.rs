@@ -23,7 +23,7 @@ pub struct Subject {
     pub node: NodeId,
 }
 
-/// What a node has seen of a [`Subject`].
+/// A node's observations of a [`Subject`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Witness {

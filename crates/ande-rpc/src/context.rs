@@ -27,7 +27,7 @@ use crate::{
 /// a restart in place does not take the node out of the load balancer.
 const SUCCESSOR_GRACE: Duration = Duration::from_secs(10);
 
-/// Who reads the responses of a listener.
+/// The readers of a listener's responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Audience {
     /// Anybody. Responses name no L1 providers, private addresses or posting accounts.

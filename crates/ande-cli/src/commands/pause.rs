@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use ande_keys::{address_shown, without_secrets};
 use clap::Args;
 use eyre::{Result, bail};
 use futures::future::join_all;
@@ -59,9 +60,9 @@ impl PauseArgs {
         let method = if pause { "admin_pause" } else { "admin_resume" };
         let nodes = join_all(self.nodes.ops(chain)?.into_iter().map(async |node| {
             let answer = node.call(method, json!([])).await;
-            let error =
-                answer.as_ref().err().map(|error| crate::output::printable(&format!("{error:#}")));
-            Told { node: node.url.to_string(), paused: answer.ok(), error }
+            let error = answer.as_ref().err().map(|error| format!("{error:#}"));
+            let error = error.map(|text| crate::output::printable(&without_secrets(&text)));
+            Told { node: address_shown(node.url.as_str()), paused: answer.ok(), error }
         }))
         .await;
         if nodes.iter().all(|node| node.error.is_some()) {

@@ -157,7 +157,7 @@ fn no_answer(nodes: &[Asked]) -> Diagnosis {
     let mut reason = format!("none of {} nodes responds", nodes.len());
     for asked in nodes {
         if let Err(error) = &asked.answer {
-            let _ = write!(reason, "; {}: {error}", asked.url);
+            let _ = write!(reason, "; {}: {error}", asked.shown_url());
         }
     }
     Diagnosis::before_blocks(Cause::NoAnswer, reason)

@@ -49,6 +49,13 @@ pub(crate) struct Asked {
     pub(crate) client: Option<reqwest::Client>,
 }
 
+impl Asked {
+    /// Returns the node's URL without a password or an API key.
+    pub(crate) fn shown_url(&self) -> String {
+        ande_keys::address_shown(&self.url)
+    }
+}
+
 impl NodeArgs {
     /// Whether the command line has `--node`.
     pub(crate) const fn are_named(&self) -> bool {

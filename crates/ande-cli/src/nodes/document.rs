@@ -10,7 +10,7 @@ use ande_primitives::{NodeId, QuorumFraction};
 use ande_rpc::{Check, Poster, Problem};
 use serde::Deserialize;
 
-/// What a node says of itself: `ande_status`, `/status`. A public listener leaves out the peers, the
+/// A node's status: `ande_status`, `/status`. A public listener leaves out the peers, the
 /// posting account, the remote signer and the causes of errors.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]

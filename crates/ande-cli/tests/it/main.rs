@@ -10,6 +10,7 @@ mod keys;
 mod migration;
 mod monitoring;
 mod network;
+mod node;
 mod offline;
 mod owner;
 mod pool;

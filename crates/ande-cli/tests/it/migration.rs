@@ -2,8 +2,10 @@
 
 use std::{process::Command, time::Duration};
 
-use ande_devnet::{Launch, OnOrphan, Process, node_binary, wait_until};
+use ande_devnet::{node_binary, wait_until};
 use serde_json::{Value, json};
+
+use crate::node;
 
 /// Runs `ande`, and returns its exit code and standard error.
 fn ande(words: &[&str], env: &[(&str, &str)]) -> (i32, String) {
@@ -11,10 +13,6 @@ fn ande(words: &[&str], env: &[(&str, &str)]) -> (i32, String) {
     command.args(words).env_remove("ANDE_CONFIG").env_remove("ANDE_ADMIN_TOKEN_FILE");
     let output = command.envs(env.iter().copied()).output().unwrap();
     (output.status.code().unwrap(), String::from_utf8_lossy(&output.stderr).into_owned())
-}
-
-fn free_address() -> String {
-    format!("127.0.0.1:{}", ande_test_ports::reserve().unwrap())
 }
 
 #[test]
@@ -37,7 +35,8 @@ fn flags_variables_and_keys_of_other_sequencers_get_a_hint() {
 #[tokio::test]
 async fn a_new_cluster_rotates_while_idle_serves_its_status_and_guards_admin_calls() {
     let root = tempfile::tempdir().unwrap();
-    let [rpc, ws, ops, p2p] = [(); 4].map(|()| free_address());
+    let listeners = node::Listeners::free();
+    let (rpc, ops) = (&listeners.rpc, &listeners.ops);
     let (rpc_url, ops_url) = (format!("http://{rpc}"), format!("http://{ops}"));
     let init = "init cluster --mode rotating --block-time 200ms --rotation 5 --dir".split(' ');
     let init: Vec<_> = init.chain([root.path().to_str().unwrap(), &rpc_url]).collect();
@@ -47,23 +46,9 @@ async fn a_new_cluster_rotates_while_idle_serves_its_status_and_guards_admin_cal
     let config = dir.join("node.toml");
     let text = std::fs::read_to_string(&config).unwrap();
     std::fs::write(&config, text.replace("admin_token_file", "#")).unwrap();
-    let env = [
-        ("L2_LISTEN_ADDR", rpc.as_str()),
-        ("ANDE_RPC__WS_LISTEN", &ws),
-        ("ANDE_OPS__LISTEN", &ops),
-        ("ANDE_P2P__LISTEN", &p2p),
-        ("ANDE_P2P__ADVERTISE", &p2p),
-    ];
-    let _node = Process::spawn(&Launch {
-        name: "node-1".into(),
-        program: node_binary().unwrap(),
-        args: Vec::new(),
-        log: dir.join("node.log"),
-        dir: dir.clone(),
-        env: env.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
-        on_orphan: OnOrphan::Kill,
-    })
-    .unwrap();
+    let mut env = listeners.env();
+    env.push(("L2_LISTEN_ADDR", rpc));
+    let _node = node::start(&dir, &env);
     ande_http_client::install_tls();
     let http = reqwest::Client::builder().no_proxy().build().unwrap();
     // With a heartbeat of 10 s, the second window would begin after 50 s.

@@ -181,6 +181,11 @@ fn errors_about_rejected_input_show_no_secrets() {
     std::fs::write(&file, "").unwrap();
     expect(&check, &[("ANDE_L1__CHAIN_ID", &format!("x{PIN}"))], "CHAIN_ID");
     expect(&["keys", "new", &key], &[], "unexpected argument");
+    let node = format!("http://me:{PIN}@127.0.0.1:1/{key}");
+    for command in ["status", "why-stalled", "pause"] {
+        expect(&[command, "--node", &node], &[], "127.0.0.1:1");
+        expect(&["--json", command, "--node", &node], &[], "127.0.0.1:1");
+    }
     for host in ["127.0.0.1:1", "localhost:1"] {
         let url = format!("{host}/v3/{key}");
         let words = ["validator", "list", "--consensus", &format!("0x{}", "11".repeat(20))];

@@ -1,4 +1,4 @@
-//! What is convenient on a development chain must not reach a public one: a node's word about
+//! The conveniences of a development chain must not reach a public one: a node's word about
 //! contracts, the test genesis, and the test contracts.
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path, time::Duration};
@@ -10,13 +10,13 @@ use alloy::{
 };
 use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
 use ande_contracts::{AndeConsensus, AndeGate};
-use ande_devnet::{
-    Account, Anvil, Executor, L2_CHAIN_ID, Launch, OnOrphan, Process, node_binary, wait_until, wei,
-};
+use ande_devnet::{Account, Anvil, Executor, L2_CHAIN_ID, OnOrphan, wait_until, wei};
 use ande_fees::{AndeFees, FUND};
 use axum::{Json, Router, routing::post};
 use serde_json::{Value, json, value::RawValue};
 use tempfile::TempDir;
+
+use crate::node;
 
 const SEPOLIA: u64 = 11_155_111;
 const DAY: u32 = 86_400;
@@ -214,26 +214,11 @@ async fn the_test_genesis_stays_on_this_machine() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let user = User::new().await;
-    let [rpc, ws, ops, p2p] =
-        [(); 4].map(|()| format!("127.0.0.1:{}", ande_test_ports::reserve().unwrap()));
+    let listeners = node::Listeners::free();
+    let (rpc, env) = (&listeners.rpc, listeners.env());
     let dir = user.dir.path();
     ande(dir, &format!("init cluster --mode single --dir . http://{rpc}"), &[]).await.unwrap();
-    let env = [
-        ("ANDE_RPC__WS_LISTEN", ws.as_str()),
-        ("ANDE_OPS__LISTEN", &ops),
-        ("ANDE_P2P__LISTEN", &p2p),
-        ("ANDE_P2P__ADVERTISE", &p2p),
-    ];
-    let _node = Process::spawn(&Launch {
-        name: "node-1".into(),
-        program: node_binary().unwrap(),
-        args: Vec::new(),
-        log: dir.join("node.log"),
-        dir: dir.join("node-1"),
-        env: env.map(|(name, value)| (name.to_owned(), value.to_owned())).into(),
-        on_orphan: OnOrphan::Kill,
-    })
-    .unwrap();
+    let _node = node::start(&dir.join("node-1"), &env);
     let health = format!("healthcheck --url http://{rpc}");
     let is_ready = async || Ok(ande(dir, &health, &[]).await.ok());
     wait_until("the node is ready", Duration::from_secs(60), is_ready).await.unwrap();

@@ -93,9 +93,9 @@ pub struct Problem {
     pub check: Check,
     /// The effect on readiness.
     pub severity: Severity,
-    /// What is wrong.
+    /// A description of the problem.
     pub what: String,
-    /// What the operator can do.
+    /// The remedy for the operator.
     pub remedy: String,
 }
 

@@ -1,4 +1,4 @@
-//! What wallets and bundlers rely on: estimates, overrides and filled transactions.
+//! The methods that wallets and bundlers rely on: estimates, overrides and filled transactions.
 
 use alloy_primitives::{Address, B256, U256, keccak256};
 use serde_json::{Value, json};

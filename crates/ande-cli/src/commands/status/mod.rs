@@ -62,9 +62,9 @@ impl StatusArgs {
         let documents: Vec<Value> = nodes
             .iter()
             .map(|asked| match (&asked.answer, &asked.document) {
-                (Ok(_), Some(document)) => json!({ "node": asked.url, "status": document }),
-                (Err(error), _) => json!({ "node": asked.url, "error": error }),
-                (Ok(_), None) => json!({ "node": asked.url }),
+                (Ok(_), Some(document)) => json!({ "node": asked.shown_url(), "status": document }),
+                (Err(error), _) => json!({ "node": asked.shown_url(), "error": error }),
+                (Ok(_), None) => json!({ "node": asked.shown_url() }),
             })
             .collect();
         let answer = json!({ "verdict": diagnosis, "nodes": documents });

@@ -123,7 +123,7 @@ fn rows(nodes: &[Asked], best: Option<&NodeStatus>) -> String {
                 ]
             }
             Err(error) => {
-                let mut row = vec![String::new(), asked.url.clone()];
+                let mut row = vec![String::new(), asked.shown_url()];
                 row.extend(std::iter::repeat_n("-".to_owned(), 6));
                 row.push(format!("does not respond: {error}"));
                 row
