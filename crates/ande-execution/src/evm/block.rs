@@ -25,10 +25,9 @@ use super::{
     bridge_deposits::COURIER,
     database::{DatabaseError, StateDatabase},
     fees::BlockFees,
-    plain_transfer::{self, TRANSFER_GAS},
     receipts::{WithoutBloom, log_bytes},
     senders::RecoveredTx,
-    spec::{Spec, next_base_fee},
+    spec::{Spec, TRANSFER_GAS, next_base_fee},
 };
 use crate::{
     Attributes, MAX_PAYLOAD_BYTES, forced_included,
@@ -158,12 +157,7 @@ pub(crate) fn run(
                 continue;
             }
         }
-        let plain = plain_transfer::execute(executor.evm_mut(), spec.fork, &candidate.tx, gas_left);
-        let executed = match plain {
-            Some(transfer) => Ok(executor.commit_transaction(transfer)),
-            None => executor.execute_transaction(&candidate.tx),
-        };
-        match executed {
+        match executor.execute_transaction(&candidate.tx) {
             Ok(used) => {
                 included.push(index);
                 logged += executor.receipts().last().map_or(0, log_bytes);

@@ -1,7 +1,7 @@
-//! The state while a block runs, and what the block changed in the end.
+//! The state during the execution of a block, and the changes that the block made.
 //!
-//! It answers as revm's `State` does. That one copies each account several times for each transaction, which takes
-//! longer than a transfer itself.
+//! [`BlockState`] behaves like revm's `State`, which copies each account several times per
+//! transaction. Those copies take longer than a transfer itself.
 
 use std::collections::{BTreeMap, hash_map::Entry};
 
@@ -76,7 +76,9 @@ impl Held {
         } else if is_gone {
             self.status.on_touched_empty_post_eip161()
         } else {
-            self.status_when_changed()
+            let had_no_nonce_or_code =
+                self.account.now.is_some_and(|account| account.nonce == 0 && !account.has_code());
+            self.status.on_changed(had_no_nonce_or_code)
         };
         if is_gone || touched.is_created() {
             self.slots.clear();
@@ -88,11 +90,7 @@ impl Held {
         }
     }
 
-    fn status_when_changed(&self) -> AccountStatus {
-        self.status.on_changed(self.account.now.is_some_and(|it| it.nonce == 0 && !it.has_code()))
-    }
-
-    /// None when all is as before the block.
+    /// Returns `None` if the block left the account unchanged.
     fn change(&self) -> Option<AccountChange> {
         let Value { before, now } = self.account;
         let wiped = self.status.was_destroyed() && before.is_some();
@@ -159,32 +157,6 @@ impl<'a, D: DatabaseRef> BlockState<'a, D> {
                 entry.insert(Value::read(parent.storage_ref(address, key)?)).now
             }
         })
-    }
-}
-
-impl<D> BlockState<'_, D> {
-    /// Changes nonces and balances as a transaction does that touches these accounts. None, and no change, when `edit`
-    /// gives up, or one of them was not read yet, is named twice or would be empty.
-    pub(super) fn edit<const N: usize>(
-        &mut self,
-        addresses: [Address; N],
-        edit: impl FnOnce(&mut [Account; N]) -> Option<()>,
-    ) -> Option<()> {
-        let mut places = [0; N];
-        for (place, address) in places.iter_mut().zip(&addresses) {
-            *place = self.accounts.get_index_of(address)?;
-        }
-        let held = self.accounts.get_disjoint_indices_mut(places).ok()?;
-        let mut accounts = held.each_ref().map(|(_, held)| held.account.now.unwrap_or_default());
-        edit(&mut accounts)?;
-        if accounts.iter().any(|account| account.is_empty()) {
-            return None;
-        }
-        for ((_, held), account) in held.into_iter().zip(&accounts) {
-            held.status = held.status_when_changed();
-            held.account.now = Some(*account);
-        }
-        Some(())
     }
 }
 

@@ -10,7 +10,7 @@ use super::{
     CallError, CallRequest, EvmReader, ReadError,
     call::{Message, allowance, offer_max_fee},
     geth_errors,
-    plain_transfer::TRANSFER_GAS,
+    spec::TRANSFER_GAS,
 };
 
 /// Gas that a call with value hands to the callee for free.

@@ -31,7 +31,6 @@ mod imported_state;
 mod new_block;
 mod overlay;
 mod pending_blocks;
-mod plain_transfer;
 mod precompiles;
 mod processor;
 mod reader;

@@ -8,6 +8,9 @@ use alloy_primitives::Address;
 use ande_fees::step_gas_limit;
 use ande_forks::Fork;
 
+/// The gas of a plain transfer. No transaction uses less.
+pub(super) const TRANSFER_GAS: u64 = 21_000;
+
 /// Largest RLP of a block since Osaka (EIP-7934). No block of this chain comes near it.
 const MAX_RLP_BLOCK_BYTES: usize = 8 << 20;
 const _: () = assert!(ande_primitives::MAX_BLOCK_BYTES < MAX_RLP_BLOCK_BYTES);
