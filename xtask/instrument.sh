@@ -5,8 +5,6 @@ set -eu
 
 case " $* " in
 *" build_script_build "*) exec "$@" ;;
-# Instrumented SIMD arithmetic would slow every signature down, and its branches do not depend on the input.
-*" --crate-name ande_ecdsa "* | *" --crate-name ande_keccak "* | *" --crate-name ande_kzg "*) exec "$@" ;;
 esac
 exec "$@" -C overflow-checks=on -C passes=sancov-module \
     -C llvm-args=-sanitizer-coverage-level=4 \

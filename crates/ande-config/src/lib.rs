@@ -44,7 +44,6 @@ mod chain;
 mod checker;
 mod cluster;
 mod consensus;
-mod crypto;
 pub mod data_layer;
 mod evm;
 mod execution_client;
@@ -134,9 +133,6 @@ impl From<figment::Error> for ConfigError {
 
 /// Loads and validates a configuration file, with environment variables and flags applied.
 ///
-/// Applies `crypto.simd = false` to the whole process, so that every command that reads the file
-/// obeys the setting.
-///
 /// # Errors
 /// [`ConfigError`] naming every problem that was found.
 pub fn load(file: &Path, overrides: &Overrides) -> Result<NodeConfig, ConfigError> {
@@ -149,9 +145,6 @@ fn load_with(
     overrides: &Overrides,
 ) -> Result<NodeConfig, ConfigError> {
     let raw: RawConfig = layers::layers(file, l2_variables, overrides)?.extract()?;
-    if !raw.crypto.simd {
-        ande_simd::disable();
-    }
     let base = file.parent().filter(|parent| !parent.as_os_str().is_empty());
     let mut config =
         NodeConfig::check(raw, base.unwrap_or_else(|| Path::new(".")), memory::limit())?;

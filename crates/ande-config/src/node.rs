@@ -23,7 +23,6 @@ use super::{
     checker::{Checker, ConfigProblems},
     cluster::{ClusterConfig, RawCluster},
     consensus::{ConsensusTimeouts, RawConsensus},
-    crypto::RawCrypto,
     evm::RawEvm,
     execution_client::{ClientConfig, RawExecutionClient},
     follow::RawFollow,
@@ -93,8 +92,6 @@ pub struct RawConfig {
     pub celestia: Option<RawCelestia>,
     /// Consensus timeouts and the validator's fee recipient.
     pub consensus: RawConsensus,
-    /// Choice between optimized and reference implementations of cryptography.
-    pub crypto: RawCrypto,
     /// Log level and format. The node logs to standard error.
     pub log: RawLog,
     /// Graceful shutdown.
@@ -124,7 +121,6 @@ impl Default for RawConfig {
             batcher: RawBatcher::default(),
             celestia: None,
             consensus: RawConsensus::default(),
-            crypto: RawCrypto::default(),
             log: RawLog::default(),
             shutdown: RawShutdown::default(),
         }
@@ -176,8 +172,6 @@ pub struct NodeConfig {
     pub admin_token_file: Option<PathBuf>,
     /// The mempool limits. The block gas limit is a placeholder until the genesis is read.
     pub pool: PoolLimits,
-    /// Whether transaction gossip carries sender hints.
-    pub sender_hints: bool,
     /// How batches are built and posted.
     pub batcher: BatcherConfig,
     /// The backlog of unposted bytes above which the proposer sizes blocks to fill batches.
@@ -272,7 +266,6 @@ impl NodeConfig {
             ops_listen: c.listen("ops.listen", &raw.ops.listen),
             admin_token_file: raw.ops.admin_token_file.map(|file| c.path(file)),
             pool: c.pool(&raw.pool),
-            sender_hints: raw.pool.sender_hints(mode),
             batcher,
             fill_from_bytes: raw.batcher.fill_from_bytes,
             max_unposted_bytes: c.max_unposted_bytes(&raw.batcher),

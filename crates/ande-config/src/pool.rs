@@ -5,10 +5,7 @@ use ande_txpool::PoolLimits;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    checker::{Checker, whole_millis},
-    mode::Mode,
-};
+use super::checker::{Checker, whole_millis};
 
 /// Memory overhead of a pooled transaction, rounded up: its decoded form and its index entries.
 const OVERHEAD_BYTES: u64 = 1 << 10;
@@ -44,10 +41,6 @@ pub struct RawPool {
     /// Maximum number of EIP-7702 authorizations in a transaction from a client or peer. Each costs
     /// a signature recovery. Blocks and forced transactions are exempt.
     pub max_authorizations: usize,
-    /// Whether transaction gossip carries sender hints, which save CPU time in bursts but rely on
-    /// unaudited cryptography to verify a peer's claim about a sender. By default hints are off in
-    /// mode `contract` and on in the other modes.
-    pub sender_hints: Option<bool>,
     /// Minimum priority fee that the mempool accepts, in wei per gas. On a chain with
     /// `config.fees`, the higher of this value and the tip floor applies, so leave it at 0 there.
     pub min_tip: u64,
@@ -74,19 +67,11 @@ impl Default for RawPool {
             max_per_delegated_sender: limits.max_per_delegated_sender,
             max_transaction_gas: limits.max_transaction_gas,
             max_authorizations: limits.max_authorizations,
-            sender_hints: None,
             min_tip: 0,
             price_bump_percent: limits.price_bump_percent,
             gapped_until_percent: limits.gapped_until_percent,
             lifetime_ms: whole_millis(limits.lifetime),
         }
-    }
-}
-
-impl RawPool {
-    /// Hints are on by default only where one operator runs all nodes.
-    pub(super) fn sender_hints(&self, mode: Mode) -> bool {
-        self.sender_hints.unwrap_or(mode != Mode::Contract)
     }
 }
 
@@ -193,15 +178,6 @@ mod tests {
             block_gas_limit: PoolLimits::default().block_gas_limit,
         };
         assert_eq!(check(text, None), Ok(expected));
-    }
-
-    #[test]
-    fn sender_hints_are_off_by_default_only_in_mode_contract() {
-        let hints = |text, mode| toml::from_str::<RawPool>(text).unwrap().sender_hints(mode);
-        assert!(!hints("", Mode::Contract) && hints("sender_hints = true", Mode::Contract));
-        for mode in [Mode::Single, Mode::Rotating, Mode::Health, Mode::Raft] {
-            assert!(hints("", mode) && !hints("sender_hints = false", mode), "{mode:?}");
-        }
     }
 
     #[test]

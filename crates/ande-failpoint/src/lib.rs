@@ -83,8 +83,7 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// * `judge-lighter`: the validator votes against all proposers with less weight than its own.
 /// * `propose-later-round`: the proposer proposes the block of its second turn in its first.
 /// * `claim-earlier-round`: the proposer gives a new block a lock round.
-/// * `simd-*`: SIMD cryptography returns wrong results.
-pub const FAULTS: [&str; 11] = [
+pub const FAULTS: [&str; 8] = [
     "execute-balance",
     "sign-twice",
     "build-without-forced",
@@ -93,9 +92,6 @@ pub const FAULTS: [&str; 11] = [
     "judge-lighter",
     "propose-later-round",
     "claim-earlier-round",
-    "simd-ecdsa",
-    "simd-keccak",
-    "simd-kzg",
 ];
 
 /// Whether the named fault is armed.

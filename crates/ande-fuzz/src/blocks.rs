@@ -11,7 +11,7 @@ use ande_primitives::{
 use crate::{batches::BATCH, sample::SAMPLE};
 
 /// Decodes a value and checks that the input is its only encoding.
-pub(crate) fn canonical<T: Canonical>(input: &[u8]) -> Option<T> {
+fn canonical<T: Canonical>(input: &[u8]) -> Option<T> {
     let value = T::from_canonical(input).ok()?;
     assert_eq!(value.to_canonical(), input);
     Some(value)

@@ -49,7 +49,6 @@ pub const TARGETS: &[Target] = &[
     target("state-dump", state::run_dump, state::seeds_dump),
     target("state-file", state::run_file, state::seeds_file),
     target("peer-request", peers::run_request, peers::seeds_request),
-    target("gossip", transactions::run_gossip, transactions::seeds_gossip),
     target("transaction", transactions::run, transactions::seeds),
     target("rpc-batch", transactions::run_rpc_batch, transactions::seeds_rpc_batch),
     target("delay-proof", delay::run, delay::seeds),

@@ -49,9 +49,6 @@ pub struct Hello {
     /// shares hashed with SHA-256.
     #[serde(default, rename = "takesBlake3Shares")]
     pub takes_shares: bool,
-    /// Whether the node accepts signer hints in front of transactions. v0.1.0 would reject them.
-    #[serde(default)]
-    pub takes_hints: bool,
     /// Era of the node's latest block. v0.1.0 omits it.
     #[serde(default)]
     pub era: Era,
@@ -79,8 +76,7 @@ pub fn is_plain_name(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"._-".contains(&byte))
 }
 
-/// Signed transactions in EIP-2718 form; for a node that [takes hints](Hello::takes_hints) each may
-/// have one in front.
+/// Signed transactions in EIP-2718 form.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TransactionList(pub Vec<Bytes>);
 

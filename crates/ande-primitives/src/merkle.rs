@@ -4,7 +4,6 @@
 //! depth `ceil(log2(count))`, missing leaves are zero words. Mirrors `InclusionLib.sol`.
 
 use alloy_primitives::{B256, keccak256};
-use ande_keccak::hash_encoded;
 
 fn leaf(index: u32, tx_hash: B256) -> [u8; 37] {
     let mut data = [0u8; 37];
@@ -21,21 +20,15 @@ fn node(left: B256, right: B256) -> [u8; 65] {
     data
 }
 
-fn hash_each<T, const N: usize>(items: &[T], bytes: impl Fn(&T) -> [u8; N]) -> Vec<B256> {
-    let mut hashes = Vec::with_capacity(items.len().next_power_of_two());
-    hash_encoded(items, |item, out| out.extend(bytes(item)), |_, _, hash| hashes.push(hash));
-    hashes
-}
-
 fn leaves(tx_hashes: &[B256]) -> Vec<B256> {
-    let numbered: Vec<(u32, &B256)> = (0..).zip(tx_hashes).collect();
-    let mut level = hash_each(&numbered, |(index, hash)| leaf(*index, **hash));
+    let mut level: Vec<B256> =
+        (0..).zip(tx_hashes).map(|(index, hash)| keccak256(leaf(index, *hash))).collect();
     level.resize(tx_hashes.len().next_power_of_two(), B256::ZERO);
     level
 }
 
 fn parents(level: &[B256]) -> Vec<B256> {
-    hash_each(level.as_chunks::<2>().0, |[left, right]| node(*left, *right))
+    level.as_chunks::<2>().0.iter().map(|[left, right]| keccak256(node(*left, *right))).collect()
 }
 
 /// Root of the tree; zero without transactions.

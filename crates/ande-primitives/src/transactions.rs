@@ -6,9 +6,9 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{B256, Bytes, keccak256};
 use alloy_rlp::{BufMut, Encodable};
-use ande_keccak::{hash_all, ordered_root};
+use alloy_trie::root::ordered_trie_root_encoded;
 
 /// Signed transactions in EIP-2718 form, in the order of their block.
 ///
@@ -29,20 +29,20 @@ impl Transactions {
     #[must_use]
     pub fn with_hashes(hashed: impl Iterator<Item = (Bytes, B256)>) -> Self {
         let (raws, hashes): (Vec<_>, Vec<_>) = hashed.unzip();
-        debug_assert_eq!(hashes, hash_all(raws.iter().map(|raw| &raw[..])));
+        debug_assert!(raws.iter().map(keccak256).eq(hashes.iter().copied()));
         Self(Arc::new(Shared { raws, hashes: hashes.into(), root: OnceLock::new() }))
     }
 
-    /// Their hashes, in order. The hash of a signed transaction is that of its bytes.
+    /// Returns the transaction hashes, in order.
     #[must_use]
     pub fn hashes(&self) -> &[B256] {
-        self.0.hashes.get_or_init(|| hash_all(self.iter().map(|raw| &raw[..])))
+        self.0.hashes.get_or_init(|| self.iter().map(keccak256).collect())
     }
 
     /// Root of the ordered transaction trie, as in an Ethereum header.
     #[must_use]
     pub fn root(&self) -> B256 {
-        *self.0.root.get_or_init(|| ordered_root(self, |raw, out| out.extend_from_slice(raw)))
+        *self.0.root.get_or_init(|| ordered_trie_root_encoded(&self.0.raws))
     }
 }
 
@@ -108,8 +108,6 @@ impl Encodable for Transactions {
 
 #[cfg(test)]
 mod tests {
-    use alloy_primitives::keccak256;
-
     use super::*;
 
     #[test]
@@ -119,7 +117,7 @@ mod tests {
         let clone = transactions.clone();
         assert_eq!(transactions.hashes(), [keccak256([1, 2]), keccak256([3])]);
         assert!(std::ptr::eq(transactions.hashes(), clone.hashes()));
-        assert_eq!(clone.root(), alloy_trie::root::ordered_trie_root_encoded(&raws));
+        assert_eq!(clone.root(), ordered_trie_root_encoded(&raws));
         assert_eq!(alloy_rlp::encode(&clone), alloy_rlp::encode(&raws));
         assert_eq!(Transactions::default().root(), alloy_trie::EMPTY_ROOT_HASH);
     }

@@ -44,8 +44,6 @@ pub struct SequencerConfig {
     /// Whether each block that this node builds or votes for has a second of its own, which external
     /// execution clients insist on. For block times of at least a second.
     pub own_second: bool,
-    /// Whether this node sends and uses sender hints in transaction gossip.
-    pub sender_hints: bool,
     /// Whether this node also validates the forced transactions of certified blocks against the
     /// queue, as an attester must. Other nodes believe the quorum.
     pub audits_forced: bool,
@@ -73,7 +71,6 @@ impl SequencerConfig {
             },
             forced_settling: Duration::from_secs(4),
             own_second: false,
-            sender_hints: false,
             audits_forced: false,
         }
     }

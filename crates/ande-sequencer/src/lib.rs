@@ -40,8 +40,6 @@
 //!   and round after a restart.
 //! * A node that has not read a forced transaction from L1 yet abstains on a block that includes
 //!   it. The node does not declare that block invalid, and imports it if it is certified.
-//! * Before a block is declared invalid, libsecp256k1 recovers its senders again, so a fault in a
-//!   cache or in SIMD code cannot cause the rejection.
 //! * Building and validating never wait in the signature recovery queue of clients and peers.
 
 mod chain;
@@ -57,6 +55,4 @@ pub use chain::{
 pub use config::SequencerConfig;
 pub use error::SequencerError;
 pub use network::{Gossip, GossipPace, PeerDirectory};
-#[cfg(feature = "fuzzing")]
-pub use pool::fuzzing;
 pub use pool::{EvmAccounts, Ingress, InsertOutcome, Refusal, SenderCache, Taken, TransactionPool};

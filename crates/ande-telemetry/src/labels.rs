@@ -114,15 +114,6 @@ labels!(
     }
 );
 labels!(
-    /// The implementation that a cryptographic primitive uses.
-    CryptoBackendLabels {
-        /// `ecdsa`, `keccak` or `kzg`.
-        primitive,
-        /// `scalar`, `avx2`, `avx512` or `avx512-ifma`.
-        backend
-    }
-);
-labels!(
     /// Why the node rejected a consensus message or an HTTP request.
     RejectionLabels {
         /// The limit or check that failed, from a fixed list.

@@ -34,8 +34,8 @@ pub use error::TelemetryError;
 pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text, sample};
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
-    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, CryptoBackendLabels, DaLabels,
-    HeadLabels, MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
+    AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, DaLabels, HeadLabels,
+    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
     SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
 };
 pub use logging::{LogConfig, LogFormat, init_tracing};

@@ -6,9 +6,9 @@ use prometheus_client::registry::Registry;
 
 use crate::{
     AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily,
-    CryptoBackendLabels, DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram,
-    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
-    SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels, handles::Handle,
+    DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
+    PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
+    ValidatorLabels, ValidatorStatusLabels, handles::Handle,
 };
 
 /// Kind of a metric.
@@ -196,9 +196,6 @@ metrics! {
     gossip_dropped: Counter = "ande_gossip_dropped_total", "transactions",
         "Transaction copies that gossip did not deliver because a peer's queue was full or the \
          peer did not accept them. Transactions that stay in the mempool are sent again";
-    gossip_confirmed: Counter = "ande_gossip_confirmed_total", "transactions",
-        "Gossiped transactions whose sender was verified with a sender hint, which is faster than \
-         signature recovery. Peers send hints only under load";
 
     // Leadership, under the names that operators know from earlier systems.
     leader_is_leader: Gauge = "l2_leader_is_leader", "flag",
@@ -446,10 +443,6 @@ metrics! {
     // Node.
     build_info: GaugeFamily<BuildLabels> = "ande_build_info", "flag",
         "Always 1. The labels give the version and commit of the binary";
-    crypto_backend: GaugeFamily<CryptoBackendLabels> = "ande_crypto_backend_info", "flag",
-        "1 for the implementation that each cryptographic primitive uses";
-    crypto_mismatches: Counter = "ande_crypto_mismatches_total", "results",
-        "Results of optimized cryptography that differed from a known answer or from the reference library";
     node_draining: Gauge = "ande_node_draining", "flag",
         "1 while the node is draining from the load balancer, during shutdown or after \
          `ande drain`";

@@ -45,8 +45,8 @@ fn timed<T>(what: &str, count: usize, run: impl FnOnce() -> T) -> T {
 fn recover(raw: Bytes) -> PooledTransaction {
     let hash = keccak256(&raw);
     let transaction = UnrecoveredTransaction::decode(raw, hash, CHAIN_ID).unwrap();
-    let sender = transaction.signed().recover().unwrap();
-    transaction.by_sender(Some(sender)).unwrap()
+    let sender = transaction.recover_sender();
+    transaction.with_sender(sender).unwrap()
 }
 
 fn main() {

@@ -1,33 +1,29 @@
 //! Delegated accounts (EIP-7702), by geth's rules.
 //!
-//! Anybody's transaction can spend what a delegated account owns, and an authorization uses up a nonce of its
-//! account. Either makes all waiting transactions of that account worthless at no cost, so by
-//! default it may have one.
+//! Any transaction can spend the balance of a delegated account, and an authorization consumes a
+//! nonce of its account. Either invalidates all pending transactions of that account at no cost, so
+//! by default the account may have only one.
 
-use alloy_consensus::Transaction;
+use alloy_consensus::{Transaction, crypto::secp256k1::recover_signer};
 use alloy_eips::eip7702::SignedAuthorization;
 use alloy_primitives::{Address, U256};
-use ande_ecdsa::Signed;
 
 use crate::{Account, Pool, PoolError, PooledTransaction, SigningChain};
 
-/// An implementation of signature recovery.
-pub(crate) type RecoverAll = fn(&[Signed]) -> Vec<Option<Address>>;
-
-/// Who signed the authorizations of a transaction. Those that the EVM skips in any state have nobody.
+/// Recovers the accounts that signed a transaction's authorizations. Omits the authorizations that
+/// the EVM skips in any state: those for another chain, and those with an invalid signature.
 pub(crate) fn authorities(
     tx: &impl Transaction,
     chain: SigningChain,
-    recover: RecoverAll,
 ) -> Result<Box<[Address]>, PoolError> {
     let Some(list) = tx.authorization_list() else { return Ok(Box::default()) };
-    let signed = |it: &SignedAuthorization| {
-        let signature = it.signature().ok()?;
-        let is_for_here = it.chain_id.is_zero() || it.chain_id == U256::from(chain.id);
-        is_for_here.then(|| Signed { digest: it.signature_hash(), signature })
+    let recover = |authorization: &SignedAuthorization| {
+        if !authorization.chain_id.is_zero() && authorization.chain_id != U256::from(chain.id) {
+            return None;
+        }
+        recover_signer(&authorization.signature().ok()?, authorization.signature_hash()).ok()
     };
-    let signed: Vec<Signed> = list.iter().filter_map(signed).collect();
-    let mut authorities: Vec<Address> = recover(&signed).into_iter().flatten().collect();
+    let mut authorities: Vec<Address> = list.iter().filter_map(recover).collect();
     authorities.sort_unstable();
     authorities.dedup();
     match chain.courier.filter(|account| authorities.contains(account)) {

@@ -2,7 +2,6 @@
 
 use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
 use alloy_primitives::{Address, B256, Bytes, U256};
-use ande_ecdsa::Hint;
 use ande_forks::Fork;
 
 use crate::{PoolError, Rank};
@@ -24,7 +23,6 @@ pub struct PooledTransaction {
     pub(crate) authorizations: usize,
     /// Accounts that it may delegate, each once.
     pub(crate) authorities: Box<[Address]>,
-    pub(crate) hint: Option<Box<Hint>>,
     pub(crate) is_copy: bool,
 }
 
@@ -140,18 +138,6 @@ impl PooledTransaction {
             return Err(PoolError::GasCap { gas, cap: MAX_TX_GAS_LIMIT_OSAKA });
         }
         Ok(())
-    }
-
-    /// What spares other nodes most of the recovery of its signer.
-    #[must_use]
-    pub fn hint(&self) -> Option<&Hint> {
-        self.hint.as_deref()
-    }
-
-    /// The same with this [`hint`](Self::hint).
-    #[must_use]
-    pub fn with_hint(self, hint: Option<Hint>) -> Self {
-        Self { hint: hint.map(Box::new), ..self }
     }
 
     /// Whether it came from another node, not from a client of this one.

@@ -1,15 +1,15 @@
 //! Decoding a transaction, and every check that comes before signature recovery.
 
-use alloy_consensus::{EthereumTxEnvelope, SignableTransaction as _, Transaction as _, TxEip4844};
+use alloy_consensus::{
+    EthereumTxEnvelope, Transaction as _, TxEip4844, transaction::SignerRecoverable as _,
+};
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes, U256};
-use ande_ecdsa::{Signed, recover_all};
-use ande_keccak::hash_encoded;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 
 use crate::{
     AdmissionPolicy, PoolError, PooledTransaction, SigningChain, TransactionSummary,
-    delegation::{RecoverAll, authorities},
+    delegation::authorities,
     intrinsic::{floor_gas, intrinsic_gas},
     transaction::TYPE_SET_CODE,
 };
@@ -78,7 +78,6 @@ impl UnrecoveredTransaction {
             floor_gas: floor_gas(&tx),
             authorizations: authorizations.unwrap_or(0),
             authorities: Box::default(),
-            hint: None,
             is_copy: false,
             // A 64-bit and a 128-bit number: only the sum can overflow.
             cost: (U256::from(gas) * U256::from(max_fee_per_gas)).saturating_add(tx.value()),
@@ -94,53 +93,30 @@ impl UnrecoveredTransaction {
         policy.check(&self.transaction)
     }
 
-    /// Length of its authorization list: [`by_sender`](Self::by_sender) recovers one signature for each entry.
+    /// Returns the length of the authorization list. [`with_sender`](Self::with_sender) recovers one
+    /// signature for each entry.
     #[must_use]
     pub const fn authorizations(&self) -> usize {
         self.transaction.authorizations
     }
 
-    /// The signature and the digest that it signs.
+    /// Recovers the sender. Returns `None` if the signature is invalid or has a high `s` (EIP-2).
     #[must_use]
-    pub fn signed(&self) -> Signed {
-        Signed { digest: self.envelope.signature_hash(), signature: *self.envelope.signature() }
+    pub fn recover_sender(&self) -> Option<Address> {
+        self.envelope.recover_signer().ok()
     }
 
-    /// The result of [`signed`](Self::signed) for each transaction, computed in one batch.
-    #[must_use]
-    pub fn all_signed(transactions: &[&Self]) -> Vec<Signed> {
-        let mut all = Vec::with_capacity(transactions.len());
-        hash_encoded(
-            transactions,
-            |one, out| match &one.envelope {
-                EthereumTxEnvelope::Legacy(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip2930(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip1559(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip4844(it) => it.tx().encode_for_signing(out),
-                EthereumTxEnvelope::Eip7702(it) => it.tx().encode_for_signing(out),
-            },
-            |one, _, digest| all.push(Signed { digest, signature: *one.envelope.signature() }),
-        );
-        all
-    }
-
-    /// Recovers the authorities and completes the transaction. `sender` is the result of recovering
-    /// [`signed`](Self::signed).
+    /// Recovers the authorities and completes the transaction. `sender` is the result of
+    /// [`recover_sender`](Self::recover_sender), which the caller may have cached.
     ///
     /// # Errors
     /// An authority is the bridge system account, or there is no sender. This order decides the outcome of forced
     /// transactions, so it is a consensus rule.
-    pub fn by_sender(self, sender: Option<Address>) -> Result<PooledTransaction, PoolError> {
-        self.complete(sender, recover_all)
-    }
-
-    /// Like [`by_sender`](Self::by_sender), but recovers the sender and the authorities with libsecp256k1 alone.
-    ///
-    /// # Errors
-    /// As [`by_sender`](Self::by_sender).
-    pub fn recover_with_libsecp256k1(self) -> Result<PooledTransaction, PoolError> {
-        let sender = self.signed().recover();
-        self.complete(sender, |signed| signed.iter().map(Signed::recover).collect())
+    pub fn with_sender(self, sender: Option<Address>) -> Result<PooledTransaction, PoolError> {
+        let mut transaction = self.transaction;
+        transaction.authorities = authorities(&self.envelope, self.chain)?;
+        transaction.summary.sender = sender.ok_or(PoolError::InvalidSender)?;
+        Ok(transaction)
     }
 
     /// The transaction with this sender and no authorities, for checks that do not read them.
@@ -148,17 +124,6 @@ impl UnrecoveredTransaction {
         let mut transaction = self.transaction.clone();
         transaction.summary.sender = sender;
         transaction
-    }
-
-    fn complete(
-        self,
-        sender: Option<Address>,
-        recover: RecoverAll,
-    ) -> Result<PooledTransaction, PoolError> {
-        let mut transaction = self.transaction;
-        transaction.authorities = authorities(&self.envelope, self.chain, recover)?;
-        transaction.summary.sender = sender.ok_or(PoolError::InvalidSender)?;
-        Ok(transaction)
     }
 }
 
@@ -174,7 +139,7 @@ fn decode(raw: &Bytes) -> Result<EthereumTxEnvelope<TxEip4844>, PoolError> {
     }
     let tx = EthereumTxEnvelope::<TxEip4844>::decode_2718_exact(raw)
         .map_err(|error| PoolError::Malformed(error.to_string()))?;
-    // The hash of the bytes is the transaction's only if nobody could write it in another way.
+    // Two encodings of one transaction would have two hashes.
     if tx.encoded_2718() != raw.as_ref() {
         return Err(PoolError::Malformed("not the canonical encoding".to_owned()));
     }

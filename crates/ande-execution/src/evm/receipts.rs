@@ -1,6 +1,6 @@
-//! The receipts of a block, and what its header says of them.
+//! The receipts of a block, and the header fields that commit to them.
 //!
-//! They are kept without their bloom filters, which would be most of their memory.
+//! Receipts are kept without their Bloom filters, which would take most of their memory.
 
 use alloy_consensus::{
     Eip2718EncodableReceipt as _, EthereumReceipt, ReceiptEnvelope, TxEnvelope, TxType,
@@ -9,8 +9,8 @@ use alloy_evm::{
     Evm,
     eth::receipt_builder::{ReceiptBuilder, ReceiptBuilderCtx},
 };
-use alloy_primitives::{Address, B256, Bloom, Bytes};
-use ande_keccak::{hash_all, ordered_root};
+use alloy_primitives::{Address, B256, Bloom, Bytes, logs_bloom};
+use alloy_trie::root::ordered_trie_root_with_encoder;
 
 /// The receipt of a transaction with what the receipt itself does not say.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,38 +62,22 @@ pub(super) fn log_bytes(receipt: &EthereumReceipt) -> usize {
     receipt.logs.iter().map(|log| EMPTY_LOG + 32 * log.topics().len() + log.data.data.len()).sum()
 }
 
-/// `receiptsRoot` and `logsBloom` of the header of a block with these receipts.
+/// Returns the `receiptsRoot` and `logsBloom` of a block with these receipts.
 pub(super) fn root_and_bloom<'a>(
-    receipts: impl Iterator<Item = &'a EthereumReceipt> + Clone,
+    receipts: impl Iterator<Item = &'a EthereumReceipt>,
 ) -> (B256, Bloom) {
-    let hashes = hash_all(receipts.clone().flat_map(bloom_inputs));
-    let mut rest = hashes.as_slice();
-    let with_hashes = receipts.map(|receipt| {
-        let own;
-        (own, rest) = rest.split_at(bloom_inputs(receipt).count());
-        (receipt, own)
+    let receipts: Vec<_> = receipts.collect();
+    let mut block_bloom = Bloom::ZERO;
+    let root = ordered_trie_root_with_encoder(&receipts, |receipt, out| {
+        let bloom = logs_bloom(&receipt.logs);
+        block_bloom |= bloom;
+        receipt.eip2718_encode_with_bloom(&bloom, out);
     });
-    let root = ordered_root(&with_hashes.collect::<Vec<_>>(), |(receipt, own), out| {
-        receipt.eip2718_encode_with_bloom(&bloom_of(own), out);
-    });
-    (root, bloom_of(&hashes))
+    (root, block_bloom)
 }
 
-/// What the bloom filter of a receipt is made of.
-fn bloom_inputs(receipt: &EthereumReceipt) -> impl Iterator<Item = &[u8]> {
-    let logs = receipt.logs.iter();
-    logs.flat_map(|log| log.topics().iter().map(B256::as_slice).chain([log.address.as_slice()]))
-}
-
-fn bloom_of(hashes: &[B256]) -> Bloom {
-    let mut bloom = Bloom::ZERO;
-    for hash in hashes {
-        bloom.m3_2048_hashed(hash);
-    }
-    bloom
-}
-
-/// Makes receipts while a block runs. alloy's would hash all logs there, between one transaction and the next.
+/// Builds receipts without Bloom filters. alloy's builder would hash all logs between one
+/// transaction and the next, on the thread that executes the block.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct WithoutBloom;
 

@@ -1,21 +1,23 @@
 //! Decodes the transactions of a block and finds their senders: from the mempool's cache, or else
 //! by signature recovery on all cores.
 
-use alloy_consensus::{TxEnvelope, transaction::Recovered};
+use alloy_consensus::{
+    TxEnvelope,
+    transaction::{Recovered, SignerRecoverable as _},
+};
 use alloy_eips::eip2718::{Decodable2718 as _, Encodable2718 as _};
 use alloy_primitives::{Address, B256, Bytes};
-use ande_ecdsa::{AT_ONCE, Signed, recover_all};
 use ande_parallel::{Pieces, on_all_cores};
 use ande_primitives::Transactions;
 
 use crate::payload::is_allowed_length;
 
-const NO_SIGNER: &str = "no sender can be recovered from its signature";
+/// Number of transactions that one thread decodes before it takes more work.
+const CHUNK: usize = 64;
 
-/// Knows the senders of transactions whose encodings and signatures were checked before, at admission to the
-/// pool or when they came by gossip.
+/// Knows the senders of transactions whose encodings and signatures the mempool has already checked.
 pub trait SenderSource: Send + Sync + 'static {
-    /// For each hash the signer of the transaction, if it is known.
+    /// Returns the sender of each transaction, if it is known.
     fn senders(&self, hashes: &[B256]) -> Vec<Option<Address>>;
 }
 
@@ -47,38 +49,30 @@ pub(crate) fn decode_and_recover(
 ) -> Pieces<Decoded> {
     let hashes = transactions.hashes();
     let senders = source.senders(hashes);
-    let lists =
-        transactions.chunks(AT_ONCE).zip(hashes.chunks(AT_ONCE)).zip(senders.chunks(AT_ONCE));
-    Pieces(on_all_cores(lists, |((raws, hashes), senders)| decode_list(raws, hashes, senders)))
+    let chunks = transactions.chunks(CHUNK).zip(hashes.chunks(CHUNK)).zip(senders.chunks(CHUNK));
+    Pieces(on_all_cores(chunks, |((raws, hashes), senders)| {
+        let chunk = raws.iter().zip(hashes).zip(senders);
+        chunk.map(|((raw, hash), sender)| decode_with_sender(raw, *hash, *sender)).collect()
+    }))
 }
 
-/// The signers that are not known are recovered together.
-fn decode_list(raws: &[Bytes], hashes: &[B256], senders: &[Option<Address>]) -> Vec<Decoded> {
-    let unknown = raws.iter().zip(senders).filter(|(_, sender)| sender.is_none());
-    let mut recovered = recover(unknown.map(|(raw, _)| raw)).into_iter();
-    let all = raws.iter().zip(hashes).zip(senders).map(|((raw, &hash), sender)| {
-        let tx = match sender {
-            Some(sender) => decode(raw).map(|tx| Recovered::new_unchecked(tx, *sender)),
-            None => recovered.next().unwrap_or_else(|| Err(NO_SIGNER.into())),
-        };
-        Ok(RecoveredTx { hash, raw: raw.clone(), tx: tx.map_err(|reason| (hash, reason))? })
-    });
-    all.collect()
+/// Decodes a transaction, and recovers its sender unless the sender is known.
+fn decode_with_sender(raw: &Bytes, hash: B256, sender: Option<Address>) -> Decoded {
+    let tx = match sender {
+        Some(sender) => decode(raw).map(|tx| Recovered::new_unchecked(tx, sender)),
+        None => recover(raw),
+    };
+    Ok(RecoveredTx { hash, raw: raw.clone(), tx: tx.map_err(|reason| (hash, reason))? })
 }
 
-/// Checks transactions that were not seen before, on this thread.
-pub(super) fn recover<'a>(
-    raws: impl Iterator<Item = &'a Bytes>,
-) -> Vec<Result<Recovered<TxEnvelope>, String>> {
-    let decoded: Vec<_> = raws.map(decode_canonical).collect();
-    let signed =
-        |tx: &TxEnvelope| Signed { digest: tx.signature_hash(), signature: *tx.signature() };
-    let mut signers =
-        recover_all(&decoded.iter().flatten().map(signed).collect::<Vec<_>>()).into_iter();
-    let recovered = decoded
-        .into_iter()
-        .map(|tx| Ok(Recovered::new_unchecked(tx?, signers.next().flatten().ok_or(NO_SIGNER)?)));
-    recovered.collect()
+/// Decodes a transaction and recovers its sender on this thread. Rejects a high `s` (EIP-2).
+pub(super) fn recover(raw: &Bytes) -> Result<Recovered<TxEnvelope>, String> {
+    let tx = decode(raw)?;
+    // Two encodings of one transaction would have two hashes.
+    if tx.encoded_2718() != *raw {
+        return Err("not the canonical encoding".into());
+    }
+    tx.try_into_recovered().map_err(|_| "no sender can be recovered from its signature".into())
 }
 
 /// Returns all transactions, or an error that names the first one that no block may include.
@@ -96,10 +90,4 @@ fn decode(raw: &Bytes) -> Result<TxEnvelope, String> {
         return Err("the chain has no blobs".into());
     }
     Ok(tx)
-}
-
-/// Two encodings of one transaction would have two hashes.
-fn decode_canonical(raw: &Bytes) -> Result<TxEnvelope, String> {
-    let tx = decode(raw)?;
-    if tx.encoded_2718() == *raw { Ok(tx) } else { Err("not the canonical encoding".into()) }
 }

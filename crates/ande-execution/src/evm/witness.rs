@@ -50,8 +50,8 @@ impl EvmReader {
         let spec = self.chain.spec(header.timestamp);
         let mut executor = block_executor(&mut state, spec, header, transactions.len());
         executor.apply_pre_execution_changes().map_err(|error| failed(&error))?;
-        for (raw, tx) in transactions.iter().zip(recover(transactions.iter())) {
-            let tx = tx.map_err(|reason| not_repeatable(&keccak256(raw), &reason))?;
+        for raw in transactions.iter() {
+            let tx = recover(raw).map_err(|reason| not_repeatable(&keccak256(raw), &reason))?;
             executor.execute_transaction(&tx).map_err(|it| not_repeatable(&keccak256(raw), &it))?;
         }
         executor.finish().map_err(|error| failed(&error))?;

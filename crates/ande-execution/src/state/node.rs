@@ -6,7 +6,6 @@ use std::{
 };
 
 use alloy_primitives::{B256, keccak256};
-use ande_keccak::hash_encoded;
 
 use super::nibbles::{NIBBLES, put_path};
 
@@ -87,9 +86,9 @@ pub(super) struct Reference {
 }
 
 impl Reference {
-    fn of(rlp: &[u8], hash: impl FnOnce() -> B256) -> Self {
+    fn from_rlp(rlp: &[u8]) -> Self {
         if rlp.len() >= 32 {
-            return Self::of_hash(hash());
+            return Self::of_hash(keccak256(rlp));
         }
         let mut bytes = [0; 33];
         bytes[..rlp.len()].copy_from_slice(rlp);
@@ -231,44 +230,8 @@ impl<V: Leaf> Node<V> {
     pub(super) fn reference(&self, depth: usize) -> &Reference {
         self.reference.get_or_init(|| {
             let mut scratch = Vec::with_capacity(MAX_NODE_BYTES);
-            let rlp = self.encode(depth, &mut scratch);
-            Reference::of(rlp, || keccak256(rlp))
+            Reference::from_rlp(self.encode(depth, &mut scratch))
         })
-    }
-
-    /// Computes the same as [`reference`](Self::reference) level by level, so that SIMD Keccak
-    /// hashes many nodes at once.
-    pub(super) fn hash_by_levels(&self, depth: usize) {
-        if self.reference.get().is_none() {
-            Self::hash_level(&[(self, depth)]);
-        }
-    }
-
-    /// Hashes new nodes, each with its depth, after the new nodes below them.
-    fn hash_level(level: &[(&Self, usize)]) {
-        let mut below = Vec::with_capacity(2 * level.len());
-        for (node, depth) in level {
-            let is_new = |(child, _): &(&Self, usize)| child.reference.get().is_none();
-            match &node.kind {
-                Kind::Extension { len, child, .. } => {
-                    below.extend(Some((&**child, depth + usize::from(*len))).filter(is_new));
-                }
-                Kind::Branch { children, .. } => {
-                    let children = children.iter().flatten().map(|child| (&**child, depth + 1));
-                    below.extend(children.filter(is_new));
-                }
-                Kind::Leaf { .. } | Kind::Stored { .. } => {}
-            }
-        }
-        if !below.is_empty() {
-            Self::hash_level(&below);
-        }
-        let mut scratch = Vec::with_capacity(MAX_NODE_BYTES);
-        hash_encoded(
-            level,
-            |(node, depth), out| out.extend_from_slice(node.encode(*depth, &mut scratch)),
-            |(node, _), rlp, hash| _ = node.reference.set(Reference::of(rlp, || hash)),
-        );
     }
 
     /// The RLP of the node.

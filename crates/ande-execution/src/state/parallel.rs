@@ -9,7 +9,7 @@ use super::{
 };
 
 impl<V: Leaf> Trie<V> {
-    /// Hashes the changed nodes on all cores with SIMD, so that [`Trie::root`] finds them cached.
+    /// Hashes the changed nodes on all cores, so that [`Trie::root`] finds them cached.
     /// Worthwhile after many changes.
     pub(super) fn hash_in_parallel(&self) {
         on_all_cores(0..16, |first| self.hash_child(first));
@@ -18,7 +18,7 @@ impl<V: Leaf> Trie<V> {
     /// Hashes the changed nodes under the root's child `first`, if the root is a branch.
     pub(super) fn hash_child(&self, first: usize) {
         if let Some(child) = self.children().and_then(|children| children[first].as_deref()) {
-            child.hash_by_levels(1);
+            child.reference(1);
         }
     }
 

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use alloy_primitives::{Address, B256, U256, keccak256};
-use ande_keccak::hash_all;
 use ande_parallel::{Pieces, on_all_cores};
 
 use super::{
@@ -32,7 +31,7 @@ type Keyed<'a> = (B256, (&'a Address, &'a AccountChange));
 
 /// Hashes addresses into their keys in the trie and the database.
 pub(super) fn keys_of<'a>(addresses: impl IntoIterator<Item = &'a Address>) -> Vec<B256> {
-    hash_all(addresses.into_iter().map(|address| address.as_slice()))
+    addresses.into_iter().map(keccak256).collect()
 }
 
 /// Sorts changes by key, so that consecutive changes share most of their trie path.

@@ -1,4 +1,4 @@
-//! Blobs with everything that a transaction carries beside them.
+//! Blobs with the commitments and proofs that a transaction carries in its sidecar.
 
 use std::{panic::resume_unwind, sync::Arc, thread};
 
@@ -11,33 +11,37 @@ use alloy::{
     },
     primitives::{B256, FixedBytes},
 };
-use ande_kzg::{KzgError, Proved};
 use serde::{Deserialize, Serialize};
+
+use super::kzg::{self, KzgError};
 
 /// Bytes of a commitment or a proof.
 const POINT: usize = 48;
 
-/// What a transaction and the contract know a blob by.
+/// Returns the hash by which transactions and contracts identify a blob.
 #[must_use]
 pub fn versioned_hash(commitment: &FixedBytes<POINT>) -> B256 {
     kzg_to_versioned_hash(commitment.as_slice())
 }
 
-/// How blobs are proved to the settlement chain's pools.
+/// The kind of blob proofs that the L1 mempool requires.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum BlobForm {
-    /// One proof a blob: chains before Osaka, and development chains.
+    /// Each blob has one proof. Chains before Osaka and development chains use this form.
     Eip4844,
-    /// One proof for each of its 128 cells: Ethereum since Osaka. About 0.3 s of a core a blob.
+    /// Each of a blob's 128 cells has a proof. Ethereum requires this form since Osaka.
     #[default]
     Eip7594,
 }
 
 impl BlobForm {
-    /// Does the part of [`BlobBundle::compute`] that a process needs only once. Blocks.
+    /// Runs the precomputation for [`BlobBundle::compute`], once per process. This blocks.
     pub fn make_tables(self) {
-        ande_kzg::make_tables(self == Self::Eip7594);
+        kzg::load_blob_context();
+        if self == Self::Eip7594 {
+            kzg::load_cell_context();
+        }
     }
 }
 
@@ -51,7 +55,7 @@ pub struct CommitmentAndProof {
 }
 
 impl CommitmentAndProof {
-    /// Bytes of one.
+    /// The encoded length.
     pub const BYTES: usize = 2 * POINT;
 
     /// Commitment and proof, one after the other.
@@ -63,7 +67,7 @@ impl CommitmentAndProof {
         bytes
     }
 
-    /// Several, one after the other; none when the length is another.
+    /// Decodes a concatenation of entries. Returns `None` if the last entry is incomplete.
     #[must_use]
     pub fn all_from(bytes: &[u8]) -> Option<Vec<Self>> {
         let (all, rest) = bytes.as_chunks::<{ Self::BYTES }>();
@@ -97,7 +101,7 @@ impl BlobBundle {
     /// result `is_wanted`. Blocks.
     ///
     /// # Errors
-    /// [`KzgError::Malformed`] when an element of a blob is none, and [`KzgError::Unwanted`].
+    /// [`KzgError::Malformed`] if a blob has a non-canonical field element, and [`KzgError::Unwanted`].
     pub fn compute(
         blobs: Vec<Blob>,
         form: BlobForm,
@@ -107,8 +111,12 @@ impl BlobBundle {
             if !is_wanted() {
                 return Err(KzgError::Unwanted);
             }
-            let Proved { commitment, proof, cells } =
-                ande_kzg::commit_and_prove(blob, form == BlobForm::Eip7594)?;
+            let commitment = kzg::commit(blob)?;
+            let proof = kzg::prove(blob, &commitment)?;
+            let cells = match form {
+                BlobForm::Eip4844 => Vec::new(),
+                BlobForm::Eip7594 => kzg::prove_cells(blob)?,
+            };
             Ok((CommitmentAndProof { commitment, proof }, cells))
         };
         let cores = thread::available_parallelism().map_or(1, usize::from);
@@ -126,27 +134,25 @@ impl BlobBundle {
         Ok(Self { blobs, proofs, cells: cells.concat() })
     }
 
-    /// Does the part of [`verify`](Self::verify) that a process needs only once. Blocks.
+    /// Runs the precomputation for [`verify`](Self::verify), once per process. This blocks.
     pub fn make_tables_to_verify() {
-        ande_kzg::make_tables_to_verify();
+        kzg::load_blob_context();
     }
 
-    /// Checks claimed commitments: 2 ms a blob. Blocks.
+    /// Verifies claimed commitments. This blocks for about 2 ms per blob.
     ///
     /// # Errors
-    /// When one is not the commitment of its blob.
+    /// A commitment does not belong to its blob, or the input is malformed.
     pub fn verify(blobs: &[Blob], proofs: &[CommitmentAndProof]) -> Result<(), KzgError> {
-        let commitments: Vec<_> = proofs.iter().map(|entry| entry.commitment).collect();
-        let proofs: Vec<_> = proofs.iter().map(|entry| entry.proof).collect();
-        ande_kzg::verify(blobs, &commitments, &proofs)
+        kzg::verify(blobs, proofs.iter().map(|entry| (&entry.commitment, &entry.proof)))
     }
 
-    /// Versioned hash of a blob, computed. Blocks.
+    /// Computes the versioned hash of a blob. This blocks.
     ///
     /// # Errors
-    /// [`KzgError::Malformed`] when an element of the blob is none.
+    /// [`KzgError::Malformed`] if the blob has a non-canonical field element.
     pub fn hash_of(blob: &Blob) -> Result<B256, KzgError> {
-        Ok(versioned_hash(&ande_kzg::commit(blob)?))
+        Ok(versioned_hash(&kzg::commit(blob)?))
     }
 
     /// Commitments and proofs, in order.
@@ -161,7 +167,7 @@ impl BlobBundle {
         self.proofs.iter().map(|entry| versioned_hash(&entry.commitment)).collect()
     }
 
-    /// The same blobs in bundles of so many; the last one has the rest.
+    /// Splits the bundle into bundles of at most `blobs` blobs.
     #[must_use]
     pub fn split(self: &Arc<Self>, blobs: usize) -> Vec<Arc<Self>> {
         if self.blobs.len() <= blobs {
@@ -179,7 +185,7 @@ impl BlobBundle {
             .collect()
     }
 
-    /// What the pools of the settlement chain get.
+    /// Returns the sidecar for the L1 mempool.
     pub(crate) fn sidecar(&self) -> BlobTransactionSidecarVariant {
         let blobs = self.blobs.clone();
         let commitments = self.proofs.iter().map(|entry| entry.commitment).collect();
@@ -230,7 +236,7 @@ mod tests {
         assert!(matches!(BlobBundle::verify(&blobs, &broken), Err(KzgError::Malformed(_))));
     }
 
-    /// Others would have another priority than the thread that its caller chose.
+    /// A library's thread pool would not have the priority that the caller chose.
     #[test]
     fn one_thread_does_the_work() {
         const NAME: &str = "blobs-alone";

@@ -75,7 +75,6 @@ pub(super) async fn open(
     let gossip = Gossip::spawn(
         node.peer_client.clone(),
         node.directory.targets(),
-        node.directory.book(),
         GossipPace { block_time: config.chain.block_time, view },
         metrics,
         node.stop.clone(),
@@ -140,7 +139,6 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         bridge: genesis.bridge(),
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
-        sender_hints: config.sender_hints,
         audits_forced: config.attester.is_some(),
         forced_settling: forced_watch::settling(&config.l1),
         ..SequencerConfig::new(config.chain.l2_chain_id)

@@ -7,7 +7,6 @@ mod batches;
 mod bridge_watch;
 mod chain;
 mod consensus;
-mod crypto;
 mod daily_rate;
 mod follower;
 mod forced_watch;
@@ -105,7 +104,6 @@ pub(crate) async fn run(
         node = %keys.node.id(),
         "starting"
     );
-    crypto::self_test();
     let listeners = Listeners::bind(&config, sockets)?;
     let Shutdown { asked, stop, .. } = shutdown.clone();
     let data_dir = config.data_dir.clone();

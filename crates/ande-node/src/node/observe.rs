@@ -19,7 +19,7 @@ use ande_telemetry::{Metrics, ValidatorStatusLabels};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use super::{Node, chain::ChainServices, crypto};
+use super::{Node, chain::ChainServices};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 
@@ -114,7 +114,6 @@ impl Observed {
         self.execution_client();
         self.remote_signer();
         self.machine();
-        crypto::export(metrics);
         metrics.uptime_ms.set(u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX));
     }
 

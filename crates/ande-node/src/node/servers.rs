@@ -168,7 +168,6 @@ fn hello(node: &Node) -> Hello {
         forced: 0,
         reports: Vec::new(),
         votes_from: Height(0),
-        takes_hints: config.sender_hints && ande_ecdsa::Hint::is_supported(),
         takes_shares: node.signer.is_some(),
         time_ms: 0,
         clock_differs: false,

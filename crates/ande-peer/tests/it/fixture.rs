@@ -63,7 +63,6 @@ impl PeerHandler for Node {
             forced: 0,
             reports: Vec::new(),
             votes_from: Height(0),
-            takes_hints: false,
             takes_shares: false,
             time_ms: 1,
             clock_differs: false,

@@ -332,7 +332,6 @@ pub(crate) fn hello(id: u8, name: &str, height: u64) -> Hello {
         forced: 0,
         reports: Vec::new(),
         votes_from: Height(0),
-        takes_hints: false,
         takes_shares: false,
         time_ms: 0,
         clock_differs: false,

@@ -30,24 +30,18 @@ impl Chain {
                 tip.parent.hash
             )));
         }
-        // Before the execution, which then finds the senders.
+        // The lookup caches the senders, which the executor needs next.
         let pool = &self.parts.pool;
-        let corrections = pool.corrections();
-        let mut transactions =
+        let transactions =
             pool.look_up(&commit.block.transactions).await.map_err(AppError::Fatal)?;
         let payload = Payload::of_block(&commit.block);
         failpoint("commit-before-execute").await;
-        let execute = || self.execute(&tip, header, &payload, None);
-        self.with_verified_senders(&tip, &commit.block, execute).await.map_err(|verdict| {
+        self.execute(&tip, header, &payload, None).await.map_err(|verdict| {
             AppError::Fatal(format!(
                 "block {} is certified but does not execute here: {verdict:?}",
                 header.height
             ))
         })?;
-        if pool.corrections() != corrections {
-            transactions =
-                pool.look_up(&commit.block.transactions).await.map_err(AppError::Fatal)?;
-        }
         failpoint("commit-after-execute").await;
         self.parts.store.commit(commit).await.map_err(fatal("committing a block"))?;
         failpoint("commit-after-store").await;

@@ -348,7 +348,7 @@ mod tests {
         let raw: Bytes = TxEnvelope::from(tx.into_signed(signature)).encoded_2718().into();
         let hash = keccak256(&raw);
         let unrecovered = UnrecoveredTransaction::decode(raw, hash, 1).unwrap();
-        unrecovered.by_sender(Some(Address::ZERO)).unwrap()
+        unrecovered.with_sender(Some(Address::ZERO)).unwrap()
     }
 
     #[test]

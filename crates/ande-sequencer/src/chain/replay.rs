@@ -7,7 +7,7 @@ use ande_primitives::{Block, Certificate, Commit, Header, Height};
 use ande_store::Store;
 
 use super::tip::Tip;
-use crate::{SequencerError, pool::recheck_simd};
+use crate::SequencerError;
 
 /// Brings an executor forward by certified blocks and compares every result with the block.
 #[derive(Debug)]
@@ -57,14 +57,8 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
     ) -> Result<(), SequencerError> {
         let attributes = self.tip.attributes(outline.header.timestamp_ms, outline.fee_recipient);
         let Outline { outcomes, transactions, .. } = outline;
-        let complete =
-            || self.executor.complete(attributes, outcomes.clone(), transactions.clone());
-        let mut payload = complete().await;
-        if payload.is_err() {
-            recheck_simd(transactions, outline.header.l2_chain_id).await;
-            payload = complete().await;
-        }
-        let payload = payload?;
+        let payload =
+            self.executor.complete(attributes, outcomes.clone(), transactions.clone()).await?;
         let block = outline.complete(self.tip.parent.hash, payload.header);
         let certificate = if block.height() < last.height {
             Certificate::without_votes(&block.header)
@@ -92,11 +86,7 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
         let header = &block.header;
         let payload = Payload::of_block(block);
         let attributes = self.tip.attributes_of(header, &payload);
-        let mut status = self.executor.adopt(&attributes, &payload).await?;
-        if matches!(status, PayloadStatus::Invalid(_)) {
-            recheck_simd(&block.transactions, header.l2_chain_id).await;
-            status = self.executor.adopt(&attributes, &payload).await?;
-        }
+        let status = self.executor.adopt(&attributes, &payload).await?;
         if status != PayloadStatus::Valid {
             return Err(SequencerError::Inconsistent(format!(
                 "block {} does not execute to what was certified: {status:?}",

@@ -7,12 +7,12 @@ use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
 use ande_failpoint::{corrupts, failpoint};
 use ande_fees::ClosingCall;
 use ande_forks::Fork;
-use ande_primitives::{Block, Header, MAX_FORCED_PER_BATCH, with_causes};
+use ande_primitives::{Header, with_causes};
 use ande_store::StoreError;
 use ande_txpool::check_type;
 
 use super::{
-    Chain, ChainParts, Ordering,
+    Chain, Ordering,
     candidate_rules::{check_candidate, check_time},
     fee_reports::check_payee,
     forced_entries::check_outcomes,
@@ -88,8 +88,6 @@ impl Chain {
             }
         }
         let check = |forced| self.check_body(&tip, header, &payload, (rules, included), forced);
-        let check =
-            |forced| self.with_verified_senders(&tip, &candidate.block, move || check(forced));
         match stage {
             _ if is_new => check(Some(stage)).await?,
             _ if config.audits_forced => self.audit(header, check).await?,
@@ -181,31 +179,6 @@ impl Chain {
         }
         failpoint("validate-before-execute").await;
         self.execute(tip, header, payload, forced).await
-    }
-
-    /// Runs `check`. If it finds the block invalid, recovers the senders of the block's transactions and of its forced
-    /// transactions with libsecp256k1, and runs `check` once more if any sender was wrong.
-    pub(super) async fn with_verified_senders<F: Future<Output = Result<(), Verdict>>>(
-        &self,
-        tip: &Tip,
-        block: &Block,
-        check: impl Fn() -> F,
-    ) -> Result<(), Verdict> {
-        let ChainParts { pool, store, .. } = &self.parts;
-        // The counter also shows corrections by the concurrent validation of a competing block.
-        let corrections = pool.corrections();
-        let verdict = check().await;
-        if !matches!(verdict, Err(Verdict::Invalid(_))) {
-            return verdict;
-        }
-        pool.recheck_senders(&block.transactions).await.map_err(Verdict::Unknown)?;
-        let from = tip.forced.up_to;
-        let count = block.header.forced_up_to.saturating_sub(from).min(MAX_FORCED_PER_BATCH);
-        let forced = store.forced(from, count as usize).await;
-        let forced = forced.map_err(|error| Verdict::Unknown(with_causes(&error)))?;
-        let forced = forced.into_iter().map(|entry| entry.raw).collect();
-        pool.recheck_senders(&forced).await.map_err(Verdict::Unknown)?;
-        if pool.corrections() == corrections { verdict } else { check().await }
     }
 
     /// Stores the block. If its round is full of competing proposals, a certified block displaces

@@ -1,16 +1,12 @@
 //! Pushes transactions to all other validators in small batches.
 //!
-//! Under more load than the validators can take, thousands wait for a peer. Whoever has nothing else
-//! waiting must not wait behind them: the next block has a place for him, if its proposer knows.
+//! Under overload, thousands of transactions wait for each peer. A sender's next transaction
+//! overtakes that backlog, because the next block has space for it if the proposer knows it.
 
-use std::{
-    collections::{BTreeMap, HashMap},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alloy_primitives::Bytes;
-use ande_peer::{Hello, PeerClient, PeerTarget};
+use ande_peer::{PeerClient, PeerTarget};
 use ande_primitives::NodeId;
 use ande_telemetry::{Counter, Metrics};
 use tokio::{
@@ -23,10 +19,9 @@ use tracing::debug;
 use super::{
     gossip_pace::{GossipPace, Request},
     gossip_queue::{self, BATCH, QUEUE},
-    hinted,
 };
 
-/// Requests to one peer at the same time, so that the way there does not set the pace.
+/// Concurrent requests to one peer, so that network latency does not limit throughput.
 const IN_FLIGHT: usize = 4;
 /// Pause after a failed request.
 const RETRY: Duration = Duration::from_millis(200);
@@ -46,7 +41,6 @@ pub struct Gossip {
 struct Link {
     client: Arc<PeerClient>,
     peers: watch::Receiver<Vec<PeerTarget>>,
-    book: watch::Receiver<BTreeMap<NodeId, Hello>>,
     pace: GossipPace,
     dropped: Counter,
 }
@@ -58,19 +52,18 @@ struct Pushed {
 }
 
 impl Gossip {
-    /// Starts the workers; they follow the peer list and end with `shutdown`. The `book` says who takes hints.
+    /// Starts the workers, which follow the peer list until `shutdown`.
     #[must_use]
     pub fn spawn(
         client: Arc<PeerClient>,
         peers: watch::Receiver<Vec<PeerTarget>>,
-        book: watch::Receiver<BTreeMap<NodeId, Hello>>,
         pace: GossipPace,
         metrics: &Metrics,
         shutdown: CancellationToken,
     ) -> Self {
         let ((queue, incoming), dropped) = (mpsc::channel(QUEUE), metrics.gossip_dropped.clone());
         tokio::spawn(dispatch(
-            Link { client, peers: peers.clone(), book, pace, dropped: dropped.clone() },
+            Link { client, peers: peers.clone(), pace, dropped: dropped.clone() },
             incoming,
             shutdown,
         ));
@@ -188,8 +181,6 @@ async fn send_all(
             return;
         }
         let transactions = batch.len();
-        let takes_hints = link.book.borrow().get(&target.node_id).is_some_and(|it| it.takes_hints);
-        let batch = hinted::for_peer(batch, takes_hints);
         let (link, target, stop) = (link.clone(), target.clone(), stop.clone());
         let answer = tokio::spawn(async move {
             tokio::select! {
@@ -215,7 +206,9 @@ async fn send(link: &Link, target: &PeerTarget, batch: &[Bytes]) {
 
 #[cfg(test)]
 mod tests {
-    use ande_peer::{CheckpointRequest, PeerAuth, PeerHandler, PeerRefusal, PeerTimeouts, router};
+    use ande_peer::{
+        CheckpointRequest, Hello, PeerAuth, PeerHandler, PeerRefusal, PeerTimeouts, router,
+    };
     use ande_primitives::{Height, NodeKey, Signature};
     use async_trait::async_trait;
     use tokio::sync::Notify;
@@ -238,7 +231,6 @@ mod tests {
                 forced: 0,
                 reports: Vec::new(),
                 votes_from: Height(0),
-                takes_hints: false,
                 takes_shares: false,
                 time_ms: 0,
                 clock_differs: false,
@@ -283,7 +275,6 @@ mod tests {
         let gossip = Gossip::spawn(
             client,
             targets,
-            watch::channel([].into()).1,
             GossipPace::default(),
             &metrics,
             CancellationToken::new(),
@@ -315,7 +306,6 @@ mod tests {
         let gossip = Gossip::spawn(
             Arc::new(client),
             targets,
-            watch::channel([].into()).1,
             GossipPace::default(),
             &Metrics::new(),
             CancellationToken::new(),

@@ -8,8 +8,6 @@
 use alloy_primitives::{B256, Bytes};
 use ande_txpool::{GossipPriority, Pool};
 
-use super::hinted;
-
 /// Blocks that a node looks ahead.
 const BLOCKS: usize = 8;
 /// Transactions that it looks ahead at least: a burst is passed on before the first block shows how
@@ -71,7 +69,7 @@ impl GossipHorizon {
         postponed.retain(|hash| {
             let is_due = near.len() < AT_ONCE && durable(hash) && self.covers(pool, hash);
             let Some(transaction) = pool.get(hash) else { return false };
-            near.extend(is_due.then(|| hinted::join(&transaction)));
+            near.extend(is_due.then(|| transaction.raw().clone()));
             !is_due
         });
         self.postponed = postponed;

@@ -4,7 +4,6 @@ mod gossip;
 mod gossip_horizon;
 mod gossip_pace;
 mod gossip_queue;
-pub(crate) mod hinted;
 mod peer_directory;
 mod peer_quota;
 mod regossip;

@@ -6,13 +6,11 @@
 
 use std::sync::{Arc, atomic::Ordering};
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{B256, Bytes, keccak256};
 use alloy_rlp::Encodable as _;
 use ande_consensus_api::{IngressClosed, SubmitError};
-use ande_ecdsa::Hint;
 use ande_failpoint::failpoint;
 use ande_fees::ClosingSpace;
-use ande_keccak::hash_all;
 use ande_store::StoreError;
 use ande_telemetry::PoolRefusalLabels;
 use ande_txpool::{InsertKind, Inserted, PoolError, PooledTransaction};
@@ -90,7 +88,6 @@ struct Arrival {
     place: usize,
     hash: B256,
     raw: Bytes,
-    hint: Option<Hint>,
     insert_outcome: InsertOutcome,
 }
 
@@ -124,11 +121,10 @@ impl TransactionPool {
     /// Validates and inserts clients' transactions, and makes them durable. Returns one outcome for
     /// each, in order.
     pub async fn take(&self, raws: Vec<Bytes>) -> Vec<Taken> {
-        let raws = raws.into_iter().map(|raw| (raw, None)).collect();
         self.take_from(Origin::Client, raws, &|_| ()).await
     }
 
-    /// What fits into no block would wait for ever.
+    /// Rejects a transaction that fits into no block, because it would never leave the mempool.
     pub(super) fn check_size(&self, raw: &Bytes) -> Result<(), PoolError> {
         // Only a transaction near the limit takes the lock, to see whether blocks need a closing call.
         let beside_closing = self.room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
@@ -148,27 +144,21 @@ impl TransactionPool {
     pub(super) async fn take_from(
         &self,
         origin: Origin,
-        raws: Vec<(Bytes, Option<Hint>)>,
+        raws: Vec<Bytes>,
         charge: Charge<'_>,
     ) -> Vec<Taken> {
         let mut outcomes = Vec::with_capacity(raws.len());
         let mut waiting = Vec::with_capacity(raws.len());
-        let hashes = hash_all(raws.iter().map(|(raw, _)| &raw[..]));
-        for (place, ((raw, hint), hash)) in raws.into_iter().zip(hashes).enumerate() {
+        for (place, raw) in raws.into_iter().enumerate() {
+            let hash = keccak256(&raw);
             outcomes.push(Ok((hash, InsertOutcome::Known)));
             if let Err(error) = self.check_size(&raw) {
                 outcomes[place] = Err(error.into());
             } else {
-                waiting.push(Arrival {
-                    place,
-                    hash,
-                    raw,
-                    hint,
-                    insert_outcome: InsertOutcome::Known,
-                });
+                waiting.push(Arrival { place, hash, raw, insert_outcome: InsertOutcome::Known });
             }
         }
-        // What somebody else was bringing at the same time, without success, is tried again.
+        // Retry the transactions that a concurrent request was inserting, in case that request failed.
         while !waiting.is_empty() {
             waiting = self.round(origin, waiting, charge, &mut outcomes).await;
         }
@@ -207,9 +197,7 @@ impl TransactionPool {
         if fresh.is_empty() {
             return fresh;
         }
-        let arrived = fresh
-            .iter()
-            .map(|it| Arrived { hint: it.hint, ..Arrived::new(it.hash, it.raw.clone()) });
+        let arrived = fresh.iter().map(|arrival| Arrived::new(arrival.hash, arrival.raw.clone()));
         let recovered = match self.screen(arrived.collect(), charge).await {
             Ok(recovered) => recovered,
             Err(busy) => {

@@ -1,8 +1,8 @@
 //! Copies of transactions that other validators have acknowledged.
 //!
-//! Those have them on disk, and most are in a block a moment later. Writing each list at once would have every validator
-//! wait for its disk for every other one, on the connection to the database that blocks need too. So only the copies
-//! that stay get into the journal.
+//! The validator that acknowledged a transaction has it on disk, and most transactions are in a block
+//! a moment later. Journaling every gossiped list at once would occupy the database connection that
+//! blocks need too, so this node journals only the copies that stay in the mempool.
 
 use std::{sync::Arc, time::Duration};
 
@@ -11,7 +11,6 @@ use ande_store::StoreError;
 use tracing::debug;
 
 use super::{InsertOutcome, Taken, TransactionPool, admission::Origin, screening::Charge};
-use crate::network::hinted;
 
 /// A copy that is still in the pool after so long gets into the journal.
 const JOURNAL_AFTER: Duration = Duration::from_secs(5);
@@ -23,11 +22,7 @@ impl TransactionPool {
         list: Vec<Bytes>,
         charge: Charge<'_>,
     ) -> Vec<Taken> {
-        // A peer may send hints although this node does not ask for them.
-        let uses_hints = self.recovery.signers.uses_hints;
-        let list = list.into_iter().map(hinted::split);
-        let list = list.map(|(raw, hint)| (raw, hint.filter(|_| uses_hints)));
-        let taken = self.take_from(Origin::Peer, list.collect(), charge).await;
+        let taken = self.take_from(Origin::Peer, list, charge).await;
         let new = taken
             .iter()
             .flatten()

@@ -1,14 +1,13 @@
-//! The durable pool: transactions are in its journal on disk before they are acknowledged.
+//! The durable mempool, which journals a client's transaction before it acknowledges it.
 //!
-//! They enter by [`ingress`]: those of clients through the [`submit_queue`], those of peers within
-//! their quotas, as [`copies`]. [`admission`] checks them; [`pool_maintenance`] takes them out as the
-//! chain goes on. Signatures are recovered once per node ([`signer_recovery`], [`signers`], [`sender_cache`]).
+//! Transactions enter through [`ingress`]. Those of clients wait in the [`submit_queue`], and those
+//! of peers count against a quota and are kept as [`copies`]. [`admission`] validates both kinds, and
+//! [`pool_maintenance`] removes them as the chain advances. A node recovers each sender once: see
+//! [`signer_recovery`], [`signers`] and [`sender_cache`].
 
 mod admission;
 mod copies;
 mod evm_accounts;
-#[cfg(feature = "fuzzing")]
-pub mod fuzzing;
 mod inclusion;
 mod ingress;
 mod journal_pruner;
@@ -16,16 +15,12 @@ mod journaling;
 mod pool_maintenance;
 mod screening;
 mod sender_cache;
-mod sender_recheck;
 mod signer_recovery;
 mod signers;
 mod submit_queue;
 
 use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicU64},
-    },
+    sync::{Arc, atomic::AtomicBool},
     time::{Duration, Instant},
 };
 
@@ -44,7 +39,6 @@ pub use admission::{InsertOutcome, Refusal, Taken};
 pub use evm_accounts::EvmAccounts;
 pub use ingress::Ingress;
 pub use sender_cache::SenderCache;
-pub(crate) use sender_recheck::recheck_simd;
 
 use crate::{
     SequencerConfig, SequencerError,
@@ -67,8 +61,6 @@ pub struct TransactionPool {
     store: Store,
     pruner: JournalPruner,
     recovery: SignerRecovery,
-    /// How often [`sender_recheck`] has corrected senders.
-    corrections: AtomicU64,
     /// Whether the last write of clients' new transactions to the journal failed.
     is_journal_unwritable: AtomicBool,
     metrics: Metrics,
@@ -127,8 +119,7 @@ impl TransactionPool {
             pruner: JournalPruner::new(store.clone(), Arc::downgrade(&held)),
             held,
             store,
-            recovery: SignerRecovery::new(senders, config, &metrics)?,
-            corrections: AtomicU64::new(0),
+            recovery: SignerRecovery::new(senders, config.signing_chain())?,
             is_journal_unwritable: AtomicBool::new(false),
             metrics,
             started: Instant::now(),

@@ -35,7 +35,7 @@ impl TransactionPool {
             }
             let (sender, authorizations) = (Some(*sender), transaction.authorizations());
             indices.push(index);
-            second_pass.push(Arrived { sender, authorizations, hint: None, ..arrived });
+            second_pass.push(Arrived { sender, authorizations, ..arrived });
         }
         if !second_pass.is_empty() {
             charge(second_pass.iter().map(|it| it.authorizations).sum());

@@ -97,15 +97,6 @@ impl SenderCache {
             known.put(hash, summary);
         }
     }
-
-    /// Removes a transaction, and the remembered block, which may contain it.
-    pub(super) fn forget(&self, hash: &B256) {
-        let mut known = self.by_hash.lock();
-        known.young.remove(hash);
-        known.old.remove(hash);
-        drop(known);
-        *self.block.lock() = Default::default();
-    }
 }
 
 impl Default for SenderCache {

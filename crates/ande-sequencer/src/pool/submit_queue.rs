@@ -1,7 +1,7 @@
-//! Clients bring transactions one by one or in batches; they are taken in lists.
+//! Groups clients' transactions into lists for admission.
 //!
-//! Whatever comes while earlier ones are being taken makes the next list, so a node that has nothing
-//! to do takes each at once, and a busy one pays for what a list costs once.
+//! Transactions that arrive while earlier ones are being admitted form the next list. An idle node
+//! therefore admits each transaction at once, and a busy node pays the fixed costs once per list.
 
 use std::sync::{Arc, Weak};
 
@@ -11,7 +11,7 @@ use ande_txpool::is_set_code;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::{TransactionPool, admission::Taken};
-use crate::network::{Gossip, hinted};
+use crate::network::Gossip;
 
 /// Total [`weight`] of the transactions that may wait to be taken; their clients wait with them.
 const QUEUE: usize = 1024;
@@ -122,7 +122,7 @@ async fn take_list(pool: &TransactionPool, gossip: &Gossip, list: Vec<Submission
     let due = pool.pass_on(taken.iter().flatten());
     if gossip.peers() > 0 {
         for (transaction, is_next) in due {
-            gossip.push(hinted::join(&transaction), is_next);
+            gossip.push(transaction.raw().clone(), is_next);
         }
     }
     let mut taken = taken.into_iter();

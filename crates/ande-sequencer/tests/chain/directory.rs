@@ -39,7 +39,6 @@ impl PeerHandler for Greeter {
             forced: 0,
             reports: Vec::new(),
             votes_from: Height(0),
-            takes_hints: false,
             takes_shares: true,
             time_ms: 0,
             clock_differs: false,

@@ -35,7 +35,7 @@ use ande_sequencer::{
 };
 use ande_store::{ChainIdentity, Store};
 use ande_telemetry::Metrics;
-use ande_txpool::{AccountSource, Pool, PoolLimits, PooledTransaction, UnknownAccounts};
+use ande_txpool::{AccountSource, Pool, PoolLimits, UnknownAccounts};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -221,11 +221,6 @@ impl Node {
         Self::open_with(dir, |config| config.own_second = true).await.and_sets().await
     }
 
-    /// The same for a node that sends and uses sender hints.
-    pub async fn with_hints(dir: &Path) -> Self {
-        Self::open_with(dir, |config| config.sender_hints = true).await.and_sets().await
-    }
-
     async fn open_with(dir: &Path, change: fn(&mut SequencerConfig)) -> Self {
         let genesis = NoneGenesis::new(L2_CHAIN);
         let store = open_store(dir, genesis.hash()).await;
@@ -241,8 +236,7 @@ impl Node {
 
     /// With the embedded EVM.
     pub async fn open_evm(dir: &Path) -> Self {
-        Self::open_evm_with(dir, evm_genesis(""), PoolLimits::default(), None, |evm| Arc::new(evm))
-            .await
+        Self::open_evm_with(dir, evm_genesis(""), PoolLimits::default(), |evm| Arc::new(evm)).await
     }
 
     /// With the embedded EVM inside of something, and a pool with these limits.
@@ -250,7 +244,6 @@ impl Node {
         dir: &Path,
         genesis: EvmGenesis,
         limits: PoolLimits,
-        pooled: Option<PooledTransaction>,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
         let store = open_store(dir, genesis.hash()).await;
@@ -260,10 +253,7 @@ impl Node {
         let reader = executor.reader();
         let accounts: Arc<dyn AccountSource> = Arc::new(EvmAccounts::new(reader.clone()));
         let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..limits };
-        let mut pool = Pool::new(limits, accounts);
-        if let Some(transaction) = pooled {
-            pool.insert(transaction, Duration::ZERO).unwrap();
-        }
+        let pool = Pool::new(limits, accounts);
         let executor = wrap(executor);
         Self::assemble(store, executor, pool, senders, |_| (), Some(reader)).await
     }
@@ -274,16 +264,7 @@ impl Node {
 
     /// With the embedded EVM and a pool with these limits.
     pub async fn limited_with_sets(dir: &Path, limits: PoolLimits) -> Self {
-        Self::open_evm_with(dir, evm_genesis(""), limits, None, |evm| Arc::new(evm))
-            .await
-            .and_sets()
-            .await
-    }
-
-    /// With the embedded EVM and a transaction that entered the mempool without a signature check.
-    pub async fn with_pooled(dir: &Path, pooled: PooledTransaction) -> Self {
-        let (limits, pooled) = (PoolLimits::default(), Some(pooled));
-        Self::open_evm_with(dir, evm_genesis(""), limits, pooled, |evm| Arc::new(evm))
+        Self::open_evm_with(dir, evm_genesis(""), limits, |evm| Arc::new(evm))
             .await
             .and_sets()
             .await
@@ -294,7 +275,7 @@ impl Node {
         dir: &Path,
         wrap: impl FnOnce(EmbeddedExecutor) -> Arc<dyn Executor>,
     ) -> Self {
-        Self::open_evm_with(dir, evm_genesis(&gate()), PoolLimits::default(), None, wrap)
+        Self::open_evm_with(dir, evm_genesis(&gate()), PoolLimits::default(), wrap)
             .await
             .and_sets()
             .await
@@ -303,17 +284,16 @@ impl Node {
     /// With a base fee of zero.
     pub async fn with_free_gas(dir: &Path) -> Self {
         let (genesis, limits) = (evm_genesis_at("", 0), PoolLimits::default());
-        Self::open_evm_with(dir, genesis, limits, None, |evm| Arc::new(evm)).await.and_sets().await
+        Self::open_evm_with(dir, genesis, limits, |evm| Arc::new(evm)).await.and_sets().await
     }
 
     /// With a bridge and the default fees.
     pub async fn with_fees(dir: &Path) -> Self {
         let code = &AndeFees::DEPLOYED_BYTECODE;
         let accounts = format!(r#"{}"{FUND}": {{"balance": "0x0", "code": "{code}"}},"#, gate());
-        let node =
-            Self::open_evm_with(dir, evm_genesis(&accounts), PoolLimits::default(), None, |evm| {
-                Arc::new(evm)
-            });
+        let node = Self::open_evm_with(dir, evm_genesis(&accounts), PoolLimits::default(), |evm| {
+            Arc::new(evm)
+        });
         node.await.and_sets().await.with_fork(Fork::Osaka)
     }
 
@@ -436,7 +416,6 @@ pub fn ingress_of(node: &Node) -> Ingress {
     let gossip = Gossip::spawn(
         Arc::new(client),
         nobody,
-        watch::channel([].into()).1,
         GossipPace::default(),
         &node.metrics,
         CancellationToken::new(),

@@ -16,4 +16,3 @@ mod lists;
 mod locked;
 mod mutated_transactions;
 mod none;
-mod senders;

@@ -6,7 +6,6 @@ mod celestia;
 mod client;
 mod cluster_changes;
 mod crashes;
-mod crypto;
 mod damage;
 mod delay;
 mod devnet;

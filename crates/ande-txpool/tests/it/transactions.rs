@@ -109,10 +109,8 @@ impl Spec {
 pub fn recover(raw: Bytes, chain: impl Into<SigningChain>) -> Result<PooledTransaction, PoolError> {
     let hash = keccak256(&raw);
     let transaction = UnrecoveredTransaction::decode(raw, hash, chain)?;
-    assert_eq!(UnrecoveredTransaction::all_signed(&[&transaction; 3]), [transaction.signed(); 3]);
-    let recovered = transaction.clone().by_sender(transaction.signed().recover());
-    assert_eq!(recovered, transaction.recover_with_libsecp256k1());
-    recovered
+    let sender = transaction.recover_sender();
+    transaction.with_sender(sender)
 }
 
 /// Room that only the number of transactions limits.

@@ -192,7 +192,6 @@ impl PeerHandler for Handler {
             forced: 0,
             reports: Vec::new(),
             votes_from: Height(0),
-            takes_hints: false,
             takes_shares: false,
             time_ms: 0,
             clock_differs: false,

@@ -146,10 +146,10 @@ impl EvmReader {
         prepare_block(&self.chain, header, &mut database)?;
         let (mut traces, mut first_log) = (Vec::new(), 0);
         // Recovery stays on this thread, because new blocks need the thread pool.
-        let recovered = recover(transactions[..last].iter());
-        for (index, (raw, tx)) in transactions.iter().zip(recovered).enumerate() {
+        for (index, raw) in transactions[..last].iter().enumerate() {
             let tx_hash = keccak256(raw);
-            let tx = tx.map_err(|reason| geth_errors::not_repeatable(&tx_hash, &reason))?;
+            let tx =
+                recover(raw).map_err(|reason| geth_errors::not_repeatable(&tx_hash, &reason))?;
             let one = Transaction {
                 env: env.clone(),
                 tx: (&tx).into_tx_env(),
