@@ -10,7 +10,7 @@ use url::Url;
 use super::{
     ConfigError, Overrides, RawConfig,
     l2_variables::L2Variables,
-    layers::{OLDER_NAMES, Origin, layers},
+    layers::{Origin, layers},
 };
 
 /// Keys whose values are URLs. Everything but the scheme, host and port may be a secret.
@@ -36,29 +36,18 @@ pub struct Setting {
     pub origin: String,
 }
 
-impl Setting {
-    /// Returns this setting under the old name of its section, if the section was renamed.
-    #[must_use]
-    pub fn by_older_name(&self) -> Option<Self> {
-        let rest = |name| self.key.strip_prefix(name);
-        let key =
-            OLDER_NAMES.iter().find_map(|(name, older)| Some([older, rest(name)?].concat()))?;
-        Some(Self { key, ..self.clone() })
-    }
-}
-
 /// The values that a node with this file would use, in the order of the sections.
 ///
 /// # Errors
 /// A file that cannot be read or has an unknown key.
 pub fn explain(file: &Path) -> Result<Vec<Setting>, ConfigError> {
-    let layers = layers(file, &L2Variables::of_process(), &Overrides::default())?;
+    let (layers, _) = layers(file, &L2Variables::of_process(), &Overrides::default())?;
     let raw: RawConfig = layers.extract()?;
     // Serialization cannot fail for a value that was just deserialized.
     let tree = serde_json::to_value(&raw).unwrap_or_default();
     let mut settings = Vec::new();
     collect("", &tree, &mut |key, value| {
-        let origin = match Origin::of(&layers, key) {
+        let origin = match Origin::find(&layers, key) {
             Origin::Default => "default".to_owned(),
             Origin::File => "file".to_owned(),
             Origin::Environment => "environment".to_owned(),

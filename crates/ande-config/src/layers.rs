@@ -13,18 +13,17 @@ use super::{
     ConfigError, RawConfig,
     foreign_variables::is_foreign,
     l2_variables::{self, L2Variables},
+    migrate::migrate,
     network_layer,
 };
 
-/// Renamed sections, as (current name, old name). The old name remains a valid alias.
-pub(super) const OLDER_NAMES: [(&str, &str); 1] = [("execution_client", "engine")];
-
-/// Merges all layers, from lowest to highest precedence.
+/// Merges all layers, from lowest to highest precedence. Also returns the notices of the file's
+/// [migration](super::migrate).
 pub(super) fn layers(
     file: &Path,
     l2: &L2Variables,
     overrides: &Overrides,
-) -> Result<Figment, ConfigError> {
+) -> Result<(Figment, Vec<String>), ConfigError> {
     if !file.is_file() {
         return Err(ConfigError::Missing(file.into()));
     }
@@ -34,19 +33,23 @@ pub(super) fn layers(
         Env::prefixed("ANDE_").filter(|key| !is_foreign(key.as_str()) && !is_empty(key.as_str()));
     let environment = environment.split("__");
     let retyped = retyped(environment.metadata(), environment.iter());
+    let (mut data, mut notices) = (Toml::string(&text).data(), Vec::new());
+    for keys in data.iter_mut().flat_map(Map::values_mut) {
+        notices.extend(migrate(keys).map_err(ConfigError::Parse)?);
+    }
     let mut layers = Figment::from(Serialized::defaults(RawConfig::default()))
-        .merge(Renamed(Named(file, Toml::string(&text))));
+        .merge(ParsedFile { path: file, data });
     for variable in l2.settings()? {
         layers = layers.merge(variable);
     }
-    layers = layers.merge(Renamed(environment));
+    layers = layers.merge(environment);
     for variable in retyped {
-        layers = layers.merge(Renamed(variable));
+        layers = layers.merge(variable);
     }
     for (key, value) in overrides.pairs() {
         layers = layers.merge((key, value));
     }
-    Ok(network_layer::apply(layers, file)?)
+    Ok((network_layer::apply(layers, file)?, notices))
 }
 
 /// The layer that set a key.
@@ -59,7 +62,7 @@ pub(super) enum Origin {
 }
 
 impl Origin {
-    pub(super) fn of(layers: &Figment, key: &str) -> Self {
+    pub(super) fn find(layers: &Figment, key: &str) -> Self {
         match layers.find_metadata(key).map(|metadata| metadata.name.as_ref()) {
             Some(network_layer::LAYER) => Self::Network,
             Some(name) if name.contains("environment") => Self::Environment,
@@ -107,9 +110,8 @@ fn retyped(
     let defaults = Figment::from(Serialized::defaults(RawConfig::default()));
     let variable = |(key, text): (_, String)| {
         let key = ToString::to_string(&key);
-        let fits = |value: &Value| {
-            defaults.clone().merge(Renamed((&key, value))).extract::<RawConfig>().is_ok()
-        };
+        let fits =
+            |value: &Value| defaults.clone().merge((&key, value)).extract::<RawConfig>().is_ok();
         let Ok(plain) = text.parse::<Value>();
         if fits(&plain) {
             return None;
@@ -121,58 +123,20 @@ fn retyped(
     variables.filter_map(variable).collect()
 }
 
-/// A provider for text that was already read, labeled with its file so that errors name the file.
-struct Named<'a, P>(&'a Path, P);
+/// The result of parsing the file, labeled with its path so that errors name the file.
+struct ParsedFile<'a> {
+    path: &'a Path,
+    data: Result<Map<Profile, Dict>, Error>,
+}
 
-impl<P: Provider> Provider for Named<'_, P> {
+impl Provider for ParsedFile<'_> {
     fn metadata(&self) -> Metadata {
-        Metadata::from("TOML file", self.0)
+        Metadata::from("TOML file", self.path)
     }
 
     fn data(&self) -> Result<Map<Profile, Dict>, Error> {
-        self.1.data()
+        self.data.clone()
     }
-}
-
-/// A provider that accepts the old names of renamed sections.
-struct Renamed<P>(P);
-
-impl<P: Provider> Provider for Renamed<P> {
-    fn metadata(&self) -> Metadata {
-        self.0.metadata()
-    }
-
-    fn data(&self) -> Result<Map<Profile, Dict>, Error> {
-        let mut data = self.0.data()?;
-        for (name, older) in OLDER_NAMES {
-            for layer in data.values_mut() {
-                rename(layer, name, older).map_err(Error::from)?;
-            }
-        }
-        Ok(data)
-    }
-}
-
-/// Moves the keys under a section's old name to its current name.
-fn rename(layer: &mut Dict, name: &str, older: &str) -> Result<(), String> {
-    let Some(old) = layer.remove(older) else { return Ok(()) };
-    let (old, section) = match (old, layer.get_mut(name)) {
-        (Value::Dict(_, old), Some(Value::Dict(_, section))) => (old, section),
-        (old, _) => {
-            layer.insert(name.into(), old);
-            return Ok(());
-        }
-    };
-    for (key, value) in old {
-        if section.get(&key).is_some_and(|present| *present != value) {
-            return Err(format!(
-                "[{older}] is the old name of [{name}], and the two sections have different values \
-                 for {key}: keep [{name}]"
-            ));
-        }
-        section.insert(key, value);
-    }
-    Ok(())
 }
 
 /// Values given as flags.
@@ -222,40 +186,13 @@ impl Overrides {
 mod tests {
     use super::*;
 
-    /// `url` and `jwt_secret` of the execution client after two layers.
-    fn client(weaker: &str, stronger: &str) -> Result<(String, String), String> {
-        let layers = Figment::from(Serialized::defaults(RawConfig::default()))
-            .merge(Renamed(Toml::string(weaker)))
-            .merge(Renamed(Toml::string(stronger)));
-        let client = layers
-            .extract::<RawConfig>()
-            .map_err(|error| error.to_string())?
-            .execution_client
-            .unwrap_or_default();
-        let secret = client.jwt_secret.unwrap_or_default();
-        Ok((client.url.unwrap_or_default(), secret.display().to_string()))
-    }
-
-    #[test]
-    fn a_section_may_have_its_older_name() {
-        let both = Ok(("a".to_owned(), "b".to_owned()));
-        let (new, old) = ("[execution_client]\n", "[engine]\n");
-        for (weaker, stronger) in [(new, new), (new, old), (old, new), (old, old)] {
-            let weaker = format!("{weaker}url = \"x\"\njwt_secret = \"b\"");
-            assert_eq!(client(&weaker, &format!("{stronger}url = \"a\"")), both, "{stronger}");
-        }
-        let each = format!("{new}url = \"a\"\n{old}jwt_secret = \"b\"");
-        assert_eq!(client(&each, ""), both);
-        assert_eq!(client(&format!("{each}\nurl = \"a\""), ""), both);
-    }
-
     #[test]
     fn variables_have_the_types_of_their_keys() {
         let variables = [
             ("name", "007"),
             ("chain.l2_chain_id", "7"),
             ("l1.rpc_urls", "http://a:1, http://b:2"),
-            ("engine.url", "5"),
+            ("execution_client.url", "5"),
             ("l1.poll_interval_ms", "soon"),
         ];
         let variables = variables.map(|(key, text)| (key, text.to_owned())).into_iter();
@@ -265,17 +202,8 @@ mod tests {
         let wanted = [
             ("name".to_owned(), Value::from("007")),
             ("l1.rpc_urls".to_owned(), urls.into()),
-            ("engine.url".to_owned(), Value::from("5")),
+            ("execution_client.url".to_owned(), Value::from("5")),
         ];
         assert_eq!(values, wanted);
-    }
-
-    #[test]
-    fn two_names_that_contradict_each_other_are_refused() {
-        let text = "[execution_client]\nurl = \"a\"\n[engine]\nurl = \"b\"";
-        let error = client(text, "").unwrap_err();
-        assert!(error.contains("different values for url: keep [execution_client]"), "{error}");
-        let error = client("[engine]\nurls = \"a\"", "").unwrap_err();
-        assert!(error.contains("urls"), "{error}");
     }
 }

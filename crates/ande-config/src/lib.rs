@@ -18,7 +18,8 @@
 //!
 //! # Invariants
 //!
-//! - An unknown key is an error in every layer.
+//! - An unknown key is an error in every layer. A stored file with a removed key or a renamed section
+//!   still loads, with a warning: `migrate.rs` is the only place that knows those names.
 //! - Validation reports all problems at once ([`ConfigProblems`]). A value that is valid but
 //!   probably a mistake only produces a warning ([`NodeConfig::remarks`]).
 //! - Relative paths in the file are resolved against the file's directory.
@@ -57,6 +58,7 @@ mod l2_variables;
 mod layers;
 mod log;
 mod memory;
+mod migrate;
 mod migration_hints;
 mod mode;
 mod network;
@@ -144,12 +146,14 @@ fn load_with(
     l2_variables: &L2Variables,
     overrides: &Overrides,
 ) -> Result<NodeConfig, ConfigError> {
-    let raw: RawConfig = layers::layers(file, l2_variables, overrides)?.extract()?;
+    let (layers, notices) = layers::layers(file, l2_variables, overrides)?;
+    let raw: RawConfig = layers.extract()?;
     let base = file.parent().filter(|parent| !parent.as_os_str().is_empty());
     let mut config =
         NodeConfig::check(raw, base.unwrap_or_else(|| Path::new(".")), memory::limit())?;
     config.file = file.into();
     l2_variables.check(&config)?;
+    config.remarks.extend(notices);
     config.remarks.extend(l2_variables.idle_remark(&config));
     Ok(config)
 }

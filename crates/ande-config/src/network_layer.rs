@@ -35,7 +35,7 @@ pub(super) fn apply(mut layers: Figment, file: &Path) -> Result<Figment, ConfigP
         {
             continue;
         }
-        let origin = Origin::of(&layers, key);
+        let origin = Origin::find(&layers, key);
         let own = layers.extract_inner::<Value>(key).unwrap_or_default();
         if origin != Origin::Default && !is_same(&own, &value) {
             let place = match origin {

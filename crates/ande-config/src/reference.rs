@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, Value};
 
-use super::{RawConfig, layers::OLDER_NAMES};
+use super::RawConfig;
 
 /// Keys whose default depends on the machine. Their descriptions explain the default.
 const MACHINE_DEPENDENT: [&str; 1] = ["rpc.heavy_reads"];
@@ -35,25 +35,8 @@ pub fn reference() -> String {
         let many = section.get("type").and_then(Value::as_str) == Some("array");
         let title = if many { format!("`[[{name}]]`") } else { format!("`[{name}]`") };
         table(&mut text, &title, about(section), name, sorted(section));
-        if let Some((_, older)) = OLDER_NAMES.iter().find(|(present, _)| *present == name) {
-            older_name(&mut text, older, name, &sorted(section));
-        }
     }
     text
-}
-
-/// Appends the table of a section's old name.
-fn older_name(text: &mut String, older: &str, name: &str, keys: &[(&str, &Value)]) {
-    let _ = write!(
-        text,
-        "\n## `[{older}]`\n\nThis is the old name of `[{name}]`. It still works, also in \
-         variables of the form `ANDE_{}__...`.\n\n\
-         | Key | Current name |\n|---|---|\n",
-        older.to_uppercase()
-    );
-    for (key, _) in keys {
-        let _ = writeln!(text, "| `{key}` | `{name}.{key}` |");
-    }
 }
 
 /// Adds the keys of a section.
@@ -157,15 +140,14 @@ fn kind(schema: &Value) -> String {
 mod tests {
     use super::*;
 
-    /// Rows of the document: section, key, value, default, description. Without the older names.
+    /// Rows of the document: section, key, value, default, description.
     fn rows(text: &str) -> Vec<[String; 5]> {
-        let is_older = |section: &str| OLDER_NAMES.iter().any(|(_, older)| *older == section);
         let mut section = String::new();
         let mut rows = Vec::new();
         for line in text.lines() {
             if let Some(title) = line.strip_prefix("## ") {
                 section = title.trim_matches(['`', '[', ']']).to_owned();
-            } else if line.starts_with("| `") && !is_older(&section) {
+            } else if line.starts_with("| `") {
                 let cells: Vec<_> =
                     line.split(" | ").map(|it| it.trim_matches(['|', ' '])).collect();
                 let [key, kind, default, about] = cells[..] else { panic!("{line}") };
@@ -209,13 +191,6 @@ mod tests {
             }
         }
         assert_eq!(rows.len(), count, "a key that nothing reads");
-    }
-
-    #[test]
-    fn a_section_is_found_by_its_older_name() {
-        let text = reference();
-        let (_, section) = text.split_once("\n## `[engine]`\n").unwrap();
-        assert!(section.contains("| `jwt_secret` | `execution_client.jwt_secret` |"), "{section}");
     }
 
     #[test]

@@ -27,9 +27,7 @@ impl ConfigCommand {
         match self {
             Self::Show(file) => {
                 let settings = ande_config::explain(&file.path)?;
-                let older = settings.iter().filter_map(Setting::by_older_name);
-                let all: Vec<_> = settings.iter().cloned().chain(older).collect();
-                output.show(&all, |_| lines(&settings))
+                output.show(&settings, |_| lines(&settings))
             }
             Self::Check(file) => {
                 let config = ande_config::load(&file.path, &Overrides::default())?;

@@ -69,7 +69,7 @@ fn help_shows_no_endpoint_of_the_environment() {
 }
 
 #[test]
-fn file_and_environment_may_name_a_section_differently() {
+fn the_environment_overrides_a_migrated_section() {
     let dir = tempfile::tempdir().unwrap();
     let file = dir.path().join("node.toml");
     let shown = |text: &str, env: &[(&str, &str)]| {
@@ -85,12 +85,11 @@ fn file_and_environment_may_name_a_section_differently() {
     };
     let keys = "url = \"http://a:1\"\njwt_secret = \"jwt.hex\"";
     shown(&format!("[engine]\n{keys}"), &[("ANDE_EXECUTION_CLIENT__URL", "http://b:2")]);
-    // An empty variable takes nothing away.
+    // An empty variable is ignored.
     shown(
-        &format!("[engine]\n{keys}"),
-        &[("ANDE_ENGINE__URL", "http://b:2"), ("ANDE_ENGINE__JWT_SECRET", "")],
+        &format!("[execution_client]\n{keys}"),
+        &[("ANDE_EXECUTION_CLIENT__URL", "http://b:2"), ("ANDE_EXECUTION_CLIENT__JWT_SECRET", "")],
     );
-    shown(&format!("[execution_client]\n{keys}"), &[("ANDE_ENGINE__URL", "http://b:2")]);
 }
 
 #[test]
@@ -125,7 +124,6 @@ fn the_configuration_is_shown_with_its_origins_and_without_secrets() {
     assert_eq!(of("l1.chain_id"), (json!("file"), json!(7)));
     assert_eq!(of("l1.rpc_urls").1, json!(["https://rpc.example/(hidden)"]));
     assert_eq!(of("rpc.listen").0, "default");
-    assert_eq!(of("engine").0, "default", "scripts look for the older name");
     assert!(!out.contains("apikey") && !out.contains("hunter2") && !out.contains("secret"));
     let (code, out, _) = ande(&["config", "show", "--config", &file], &[]);
     assert!(code == 0 && out.starts_with("KEY "), "{out}");

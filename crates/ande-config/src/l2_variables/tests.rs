@@ -76,7 +76,7 @@ fn what_is_the_nodes_own_is_set() {
         ("L2_LISTEN_ADDR=0.0.0.0:3001", &[("/rpc/serve_status", json!(true))]),
     ] {
         let file = dir.path().join("node.toml");
-        let layers = layers(&file, &exported(lines), &Overrides::default()).unwrap();
+        let (layers, _) = layers(&file, &exported(lines), &Overrides::default()).unwrap();
         let raw = json!(layers.extract::<RawConfig>().unwrap());
         for (pointer, value) in expected {
             assert_eq!(raw.pointer(pointer), Some(value), "{lines}: {pointer}");
