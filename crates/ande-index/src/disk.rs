@@ -61,7 +61,7 @@ pub(crate) struct Disk {
 impl Disk {
     pub(crate) fn open(dir: &Path) -> Result<Arc<Self>, IndexError> {
         finish_deletion(dir).map_err(IndexError::Remove)?;
-        let (database, tables) = ande_kv::open(dir, SIZES, &TABLES, &[])?;
+        let (database, tables) = ande_kv::open(dir, SIZES, &TABLES)?;
         Ok(Arc::new(Self {
             database,
             tables,

@@ -23,7 +23,7 @@ const READS: u64 = 30_000;
 fn main() -> Result<(), Box<dyn Error>> {
     for reads in [Reads::Many, Reads::Keys, Reads::FewRanges] {
         let dir = tempfile::tempdir()?;
-        let (database, tables) = ande_kv::open(dir.path(), SIZES, &[("index", reads)], &[])?;
+        let (database, tables) = ande_kv::open(dir.path(), SIZES, &[("index", reads)])?;
         let (table, flusher) = (&tables[0], Flusher::new(SIZES));
         for first in (0..ENTRIES).step_by(PER_BATCH as usize) {
             let mut batch = database.batch();

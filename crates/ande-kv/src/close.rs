@@ -97,7 +97,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let value = |round: u8| vec![round; 2 << 20];
         for round in 0..4_u8 {
-            let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+            let (database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
             if let Some(before) = round.checked_sub(1) {
                 assert_eq!(tables[0].get("replaced").unwrap().unwrap(), value(before));
                 let keys: Vec<_> = tables[1].iter().map(|it| it.key().unwrap().to_vec()).collect();
@@ -119,15 +119,15 @@ mod tests {
     #[test]
     fn a_keyspace_that_the_caller_does_not_know_is_flushed_too() {
         let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
         tables[1].insert("key", "value").unwrap();
         drop((database, tables));
-        let (database, tables) = open(dir.path(), SIZES, &TABLES[..1], &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES[..1]).unwrap();
         tables[0].insert("large", vec![1; 2 << 20]).unwrap();
         close(dir.path(), &database).unwrap();
         drop((database, tables));
         assert_eq!(journal_bytes(dir.path()), 0);
-        let (_database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+        let (_database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
         assert_eq!(tables[1].get("key").unwrap().unwrap(), b"value");
     }
 }

@@ -122,7 +122,7 @@ mod tests {
     #[test]
     fn a_full_memtable_is_rotated_without_the_worker() {
         let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
         tables[0].insert("key", "value").unwrap();
         Flusher::new(SIZES).after_batch(&database, &tables).unwrap();
         assert!(tables[0].tree.active_memtable().size() > 0);
@@ -136,7 +136,7 @@ mod tests {
         use rustix::process::{Pid, getpriority_process, nice};
 
         let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLES, &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
         tables[0].insert("key", "value").unwrap();
         // After a flush the worker thread is certainly running.
         tables[0].rotate_memtable_and_wait().unwrap();
@@ -155,7 +155,7 @@ mod tests {
         let sizes = Sizes { memtable: 100_000, ..SIZES };
         let held = |_| {
             let dir = tempfile::tempdir().unwrap();
-            let (database, tables) = open(dir.path(), SIZES, &[("a", Reads::Many)], &[]).unwrap();
+            let (database, tables) = open(dir.path(), SIZES, &[("a", Reads::Many)]).unwrap();
             let size = || tables[0].tree.active_memtable().size();
             (0..u16::MAX).find_map(|key| {
                 let before = size();
@@ -173,7 +173,7 @@ mod tests {
     fn a_rarely_written_keyspace_does_not_keep_old_journals() {
         let dir = tempfile::tempdir().unwrap();
         let sizes = Sizes { memtable: 8 << 20, ..SIZES };
-        let (database, tables) = open(dir.path(), sizes, &TABLES, &[]).unwrap();
+        let (database, tables) = open(dir.path(), sizes, &TABLES).unwrap();
         let flusher = Flusher::new(sizes);
         tables[0].insert("rare", "value").unwrap();
         let deadline = Instant::now() + Duration::from_secs(120);

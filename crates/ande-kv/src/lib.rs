@@ -72,8 +72,7 @@ impl From<io::Error> for OpenError {
 
 /// Opens the database in `dir` and returns its keyspaces in the order of `tables`. Creates the
 /// database if the directory is absent or empty, and blocks while another process creates one in
-/// the same parent directory. An existing database may lack only the keyspaces in `added`, which
-/// older versions did not create.
+/// the same parent directory. An existing database must have all of the keyspaces.
 ///
 /// # Errors
 /// See [`OpenError`].
@@ -81,12 +80,33 @@ pub fn open(
     dir: &Path,
     sizes: Sizes,
     tables: &[(&str, Reads)],
-    added: &[&str],
 ) -> Result<(Database, Vec<Keyspace>), OpenError> {
     if is_absent(dir)? {
         create(dir, sizes, tables)?;
     }
-    open_in_place(dir, sizes, tables, added)
+    let database = open_database(dir, sizes)?;
+    // fjall would silently recreate a lost keyspace as an empty one.
+    if let Some((name, _)) = tables.iter().find(|(name, _)| !database.keyspace_exists(name)) {
+        return Err(OpenError::Lost((*name).to_owned()));
+    }
+    let tables = keyspaces(&database, sizes, tables)?;
+    Ok((database, tables))
+}
+
+/// Returns the keyspaces of an open database in the order of `tables`, and creates those that do
+/// not exist.
+///
+/// # Errors
+/// The files cannot be written.
+pub fn keyspaces(
+    database: &Database,
+    sizes: Sizes,
+    tables: &[(&str, Reads)],
+) -> fjall::Result<Vec<Keyspace>> {
+    tables
+        .iter()
+        .map(|(name, reads)| database.keyspace(name, || tuning::options(*reads, sizes.memtable)))
+        .collect()
 }
 
 fn create(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), OpenError> {
@@ -106,8 +126,8 @@ fn create(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), Open
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}
     }
-    let all: Vec<_> = tables.iter().map(|(name, _)| *name).collect();
-    let (database, tables) = open_in_place(&unfinished, sizes, tables, &all)?;
+    let database = open_database(&unfinished, sizes)?;
+    let tables = keyspaces(&database, sizes, tables)?;
     database.persist(PersistMode::SyncAll)?;
     drop(tables);
     drop(database);
@@ -116,12 +136,7 @@ fn create(dir: &Path, sizes: Sizes, tables: &[(&str, Reads)]) -> Result<(), Open
     Ok(())
 }
 
-fn open_in_place(
-    dir: &Path,
-    sizes: Sizes,
-    tables: &[(&str, Reads)],
-    may_lack: &[&str],
-) -> Result<(Database, Vec<Keyspace>), OpenError> {
+fn open_database(dir: &Path, sizes: Sizes) -> Result<Database, OpenError> {
     let open = || {
         Database::builder(dir)
             .cache_size(sizes.cache)
@@ -130,22 +145,11 @@ fn open_in_place(
             .open()
     };
     // fjall panics on some lengths that it reads from a corrupt journal.
-    let database = match panic::catch_unwind(open) {
-        Ok(Err(fjall::Error::Locked)) => return Err(OpenError::InUse(dir.to_owned())),
-        Ok(opened) => opened?,
-        Err(_) => return Err(OpenError::Journal),
-    };
-    // fjall would silently recreate a lost keyspace as an empty one.
-    let found = database.list_keyspace_names();
-    let is_lost = |name: &str| !may_lack.contains(&name) && !found.iter().any(|it| **it == *name);
-    if let Some((name, _)) = tables.iter().find(|(name, _)| is_lost(name)) {
-        return Err(OpenError::Lost((*name).to_owned()));
+    match panic::catch_unwind(open) {
+        Ok(Err(fjall::Error::Locked)) => Err(OpenError::InUse(dir.to_owned())),
+        Ok(opened) => Ok(opened?),
+        Err(_) => Err(OpenError::Journal),
     }
-    let tables = tables
-        .iter()
-        .map(|(name, reads)| database.keyspace(name, || tuning::options(*reads, sizes.memtable)));
-    let tables = tables.collect::<Result<_, _>>()?;
-    Ok((database, tables))
 }
 
 /// Deletes the SST files whose keys all lie in `numbers`, encoded big-endian. The removal of these
@@ -184,13 +188,13 @@ mod tests {
     pub(crate) const SIZES: Sizes = Sizes { cache: 1 << 20, memtable: 1 << 20 };
 
     fn write(dir: &Path) {
-        let (database, tables) = open(dir, SIZES, &TABLES, &[]).unwrap();
+        let (database, tables) = open(dir, SIZES, &TABLES).unwrap();
         tables[1].insert("key", "value").unwrap();
         database.persist(PersistMode::SyncAll).unwrap();
     }
 
     fn check(dir: &Path) {
-        let (_database, tables) = open(dir, SIZES, &TABLES, &[]).unwrap();
+        let (_database, tables) = open(dir, SIZES, &TABLES).unwrap();
         assert_eq!(tables[0].get("key").unwrap(), None);
         assert_eq!(tables[1].get("key").unwrap().unwrap(), b"value");
     }
@@ -235,7 +239,7 @@ mod tests {
         let dir = parent.path().join("db");
         let opened: Vec<_> = std::thread::scope(|scope| {
             let makers: Vec<_> =
-                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &TABLES, &[]))).collect();
+                (0..4).map(|_| scope.spawn(|| open(&dir, SIZES, &TABLES))).collect();
             makers.into_iter().map(|maker| maker.join().unwrap()).collect()
         });
         assert_eq!(opened.iter().filter(|opened| opened.is_ok()).count(), 1);
@@ -247,7 +251,7 @@ mod tests {
     fn other_files_are_left_alone() {
         let dir = tempfile::tempdir().unwrap();
         fs::write(dir.path().join("photo.jpg"), "precious").unwrap();
-        let refusal = open(dir.path(), SIZES, &TABLES, &[]).err().unwrap();
+        let refusal = open(dir.path(), SIZES, &TABLES).err().unwrap();
         assert!(matches!(refusal, OpenError::Occupied(_)), "{refusal}");
         assert_eq!(fs::read(dir.path().join("photo.jpg")).unwrap(), b"precious");
     }

@@ -61,7 +61,7 @@ mod tests {
     #[test]
     fn a_merge_keeps_one_value_although_a_snapshot_has_an_older_one() {
         let dir = tempfile::tempdir().unwrap();
-        let (database, tables) = open(dir.path(), SIZES, &TABLE, &[]).unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLE).unwrap();
         let table = &tables[0];
         table.insert([0], [0]).unwrap();
         let first = database.snapshot();
@@ -82,7 +82,7 @@ mod tests {
             steps in prop::collection::vec((0..KEYS, any::<Option<u8>>(), 0..40_u8), 150),
         ) {
             let dir = tempfile::tempdir().unwrap();
-            let (database, tables) = open(dir.path(), SIZES, &TABLE, &[]).unwrap();
+            let (database, tables) = open(dir.path(), SIZES, &TABLE).unwrap();
             let (table, mut model, mut held) = (&tables[0], BTreeMap::new(), Vec::new());
             for (key, value, then) in steps {
                 match value {
@@ -100,7 +100,7 @@ mod tests {
                 held.iter().for_each(|(snapshot, model)| assert_shows(snapshot, table, model));
             }
             drop((held, tables, database));
-            let (database, tables) = open(dir.path(), SIZES, &TABLE, &[]).unwrap();
+            let (database, tables) = open(dir.path(), SIZES, &TABLE).unwrap();
             assert_shows(&database.snapshot(), &tables[0], &model);
         }
     }

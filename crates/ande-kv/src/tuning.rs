@@ -62,8 +62,8 @@ mod tests {
     /// Files that are not merged yet, and whether there are filters, after seven flushes of a table that was opened again.
     fn files(made: Reads, opened: Reads) -> (usize, bool) {
         let dir = tempfile::tempdir().unwrap();
-        drop(open(dir.path(), SIZES, &[("a", made)], &[]).unwrap());
-        let (_database, tables) = open(dir.path(), SIZES, &[("a", opened)], &[]).unwrap();
+        drop(open(dir.path(), SIZES, &[("a", made)]).unwrap());
+        let (_database, tables) = open(dir.path(), SIZES, &[("a", opened)]).unwrap();
         let table = &tables[0];
         for flush in 0..7 {
             for key in [flush, 13 - flush] {

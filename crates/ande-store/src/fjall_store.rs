@@ -35,7 +35,7 @@ impl FjallStore {
     /// The directory cannot be used or its content is damaged.
     pub fn open(dir: &Path) -> Result<Self, KvError> {
         let tables = Space::ALL.map(|space| (space.name(), Reads::Keys));
-        let (database, spaces) = ande_kv::open(dir, SIZES, &tables, &[])
+        let (database, spaces) = ande_kv::open(dir, SIZES, &tables)
             .map_err(|source| KvError { doing: "open it", source: Box::new(source) })?;
         Ok(Self { dir: dir.to_owned(), database, spaces, flusher: Flusher::new(SIZES) })
     }

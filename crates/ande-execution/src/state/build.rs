@@ -1,5 +1,4 @@
-//! Computes all subtrie hashes from the flat state: after state sync, and for a database of format
-//! 1, which has none.
+//! Computes all subtrie hashes from the flat state, after state sync or a [migration](super::migrate).
 
 use std::sync::Arc;
 
@@ -24,7 +23,6 @@ const MAX_BUFFERED_ENTRIES: usize = 1 << 16;
 /// An interrupted run starts over.
 pub(super) fn build(disk: &Arc<Disk>, head: &BlockMeta) -> Result<(), StateError> {
     let mut batch = disk.batch();
-    // Write the format first, so that an older binary rejects this database.
     batch.put_format();
     batch.put_unfinished(true);
     batch.commit()?;

@@ -17,6 +17,7 @@ use parking_lot::{Mutex, RwLock};
 use super::{
     BlockMeta, Damage, StateError,
     codec::{Table, get_block, get_subtrie, get_u64, history_key, subtrie_key},
+    migrate::migrate,
     node::Subtrie,
     subtries::Prefix,
 };
@@ -25,10 +26,8 @@ use super::{
 const MEMTABLE_BYTES: u64 = 8 << 20;
 /// Approximate memory overhead of an entry, beyond its key and value.
 const ENTRY_BYTES: usize = 128;
-/// The current format, which stores subtrie hashes.
-const FORMAT: u32 = 2;
-/// The format without subtrie hashes. [`build`](super::build) adds them.
-const FORMAT_WITHOUT_SUBTRIES: u32 = 1;
+/// The version of the database layout.
+pub(super) const FORMAT: u32 = 2;
 
 /// Keys of [`Table::Meta`].
 pub(super) const HEAD: &[u8] = b"head";
@@ -38,8 +37,8 @@ pub(super) const OLDEST_RECEIPTS: &[u8] = b"oldest receipts";
 /// The size of the stored receipts. Only a store that limits that size has this key.
 pub(super) const RECEIPT_BYTES: &[u8] = b"receipt bytes";
 /// Present while the subtrie hashes are being computed.
-const UNFINISHED: &[u8] = b"unfinished";
-const FORMAT_KEY: &[u8] = b"format";
+pub(super) const UNFINISHED: &[u8] = b"unfinished";
+pub(super) const FORMAT_KEY: &[u8] = b"format";
 
 pub(super) struct Disk {
     dir: PathBuf,
@@ -89,16 +88,39 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
     }
 }
 
+/// Returns the name and the read pattern of a table's keyspace.
+pub(super) fn keyspace_config(table: Table) -> (&'static str, Reads) {
+    let reads = match table {
+        Table::AccountHistory | Table::StorageHistory => Reads::FewRanges,
+        Table::AccountParts | Table::StorageParts => Reads::Ranges,
+        _ => Reads::Many,
+    };
+    (table.name(), reads)
+}
+
+/// Decodes the value of [`FORMAT_KEY`].
+pub(super) fn get_format(content: &[u8]) -> Option<u32> {
+    content.try_into().ok().map(u32::from_be_bytes)
+}
+
 impl Disk {
+    /// Opens or creates the database, after migrating it if it has an older format.
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
         let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES };
-        let subtries = [Table::AccountParts, Table::StorageParts].map(Table::name);
-        let tables = Table::ALL.map(|table| match table {
-            Table::AccountHistory | Table::StorageHistory => (table.name(), Reads::FewRanges),
-            Table::AccountParts | Table::StorageParts => (table.name(), Reads::Ranges),
-            _ => (table.name(), Reads::Many),
-        });
-        let opened = ande_kv::open(dir, sizes, &tables, &subtries);
+        // Only an open database reveals its format. Try the current format first, so that a normal
+        // start replays the journal once.
+        match Self::open_current(dir, sizes) {
+            Err(StateError::Format { .. } | StateError::Damaged(_))
+                if migrate(dir, sizes).map_err(failed("migrate it"))? =>
+            {
+                Self::open_current(dir, sizes)
+            }
+            opened => opened,
+        }
+    }
+
+    fn open_current(dir: &Path, sizes: Sizes) -> Result<Arc<Self>, StateError> {
+        let opened = ande_kv::open(dir, sizes, &Table::ALL.map(keyspace_config));
         let (database, tables) = opened.map_err(|error| match error {
             OpenError::InUse(path) => StateError::InUse { path },
             OpenError::Occupied(path) => StateError::Occupied { path },
@@ -117,8 +139,8 @@ impl Disk {
             written: AtomicU64::new(0),
         });
         let view = disk.view();
-        match view.format()? {
-            Some(FORMAT | FORMAT_WITHOUT_SUBTRIES) => Ok(disk),
+        match view.read(Table::Meta, FORMAT_KEY, get_format)? {
+            Some(FORMAT) => Ok(disk),
             Some(found) => Err(StateError::Format { found, known: FORMAT }),
             None if view.genesis()?.is_some() => {
                 Err(Table::Meta.damage(FORMAT_KEY, "it is missing").into())
@@ -306,15 +328,9 @@ impl DiskView {
         Ok(Some(history.read(&key, &value, decode)?))
     }
 
-    fn format(&self) -> Result<Option<u32>, StateError> {
-        let decode = |content: &[u8]| content.try_into().ok().map(u32::from_be_bytes);
-        self.read(Table::Meta, FORMAT_KEY, decode)
-    }
-
     /// Whether the subtrie hashes still have to be computed.
     pub(super) fn lacks_subtrie_hashes(&self) -> Result<bool, StateError> {
-        Ok(self.format()? == Some(FORMAT_WITHOUT_SUBTRIES)
-            || self.contains(Table::Meta, UNFINISHED)?)
+        self.contains(Table::Meta, UNFINISHED)
     }
 
     /// Returns the root of the account trie, or `None` if the trie is empty.

@@ -38,6 +38,7 @@ mod historic_trie;
 mod import;
 mod leaves;
 mod load;
+mod migrate;
 mod nibbles;
 mod node;
 mod options;

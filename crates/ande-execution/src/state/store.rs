@@ -62,8 +62,7 @@ impl std::fmt::Debug for StateStore {
 }
 
 impl StateStore {
-    /// Opens or creates the store in a directory of its own, at the newest durable block. A
-    /// database of format 1 gets its subtrie hashes first.
+    /// Opens or creates the store in a directory of its own, at the newest durable block.
     ///
     /// # Errors
     /// Another process has the directory, or its content is damaged: [`StateError::Damaged`] names

@@ -193,7 +193,7 @@ fn sealed(table: &str, key: &[u8], content: &[u8]) -> Vec<u8> {
     [content, &hasher.finalize().to_be_bytes()].concat()
 }
 
-/// Turns the tables into those of version 1, which had no hashes of parts.
+/// Converts the database to format 1, which has no subtrie hashes and no keyspaces for them.
 fn downgrade(dir: &Path) {
     let raw = Raw::open(dir);
     for (key, value) in raw.entries("accounts") {
@@ -212,9 +212,7 @@ fn downgrade(dir: &Path) {
         raw.put("accounts", &key, &sealed("accounts", &key, &content));
     }
     for table in ["account_parts", "storage_parts"] {
-        for (key, _) in raw.entries(table) {
-            raw.remove(table, &key);
-        }
+        raw.0.delete_keyspace(raw.table(table)).unwrap();
     }
     raw.put("meta", b"format", &sealed("meta", b"format", &1_u32.to_be_bytes()));
 }
