@@ -21,9 +21,8 @@
 //! 2. Senders come from the mempool's cache ([`SenderSource`]) or are recovered on all cores.
 //!    Forced transactions run first. A deposit from L1 becomes a transaction from the bridge system
 //!    account ([`COURIER`]) to the gate contract ([`GATE`]): see `evm/bridge_deposits.rs`.
-//! 3. The transactions run in order on an immutable view of the head's state. Plain ether transfers
-//!    take a fast path that bypasses revm. With fees on, the block ends with a call to the fee fund:
-//!    see `evm/fees.rs`.
+//! 3. revm runs the transactions in order on an immutable view of the head's state. With fees on,
+//!    the block ends with a call to the fee fund: see `evm/fees.rs`.
 //! 4. The changes produce a new state root. The result is cached by block hash beside the results
 //!    of competing blocks, and nothing is written yet.
 //! 5. After the caller has stored the certified block, [`Executor::commit`] makes the result the
