@@ -34,6 +34,7 @@ fn hello() -> serde_json::Value {
     serde_json::json!({
         "nodeId": KEY.id(), "name": "node", "p2pAddress": "127.0.0.1:1", "version": "1",
         "l2ChainId": CHAIN_ID, "height": ande_primitives::Height(1), "forks": { "prague": 5 },
+        "votesFrom": 0, "forced": 0, "reports": [], "takesShares": true, "era": 0, "timeMs": 0,
     })
 }
 

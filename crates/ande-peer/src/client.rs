@@ -1,6 +1,7 @@
 //! The client, which signs requests and verifies responses.
 
 use std::{
+    collections::HashSet,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -11,17 +12,17 @@ use std::{
 use alloy_primitives::{B256, Bytes};
 use ande_clock::now_ms;
 use ande_primitives::{BatchHeader, Canonical, NodeId, NodeKey, Signature, SignedAcceptance};
-use reqwest::{Method, Response};
+use parking_lot::Mutex;
+use reqwest::{Method, Response, header::HeaderMap};
+use tracing::warn;
 use url::Url;
 
 use crate::{
-    CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, Hello, MAX_ANSWER_BYTES,
-    MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
-    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, Subject,
-    TransactionList, Witness, answer_message,
-    body_hash::Blake3Peers,
-    content_digest, hello_digest,
-    wire::{hex_header, signature_header},
+    CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, HEADER_PROTOCOL, Hello,
+    MAX_ANSWER_BYTES, MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH,
+    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal,
+    RequestHead, Subject, TransactionList, Witness, answer_message, body_hash, hello_digest,
+    wire::{check_version_header, hex_header, signature_header},
     witness::Report,
 };
 
@@ -96,7 +97,8 @@ pub struct PeerClient {
     policy: EndpointPolicy,
     http: reqwest::Client,
     sent: Arc<AtomicU64>,
-    blake3: Arc<Blake3Peers>,
+    /// The peers whose wrong protocol version has been logged.
+    incompatible: Arc<Mutex<HashSet<NodeId>>>,
 }
 
 impl PeerClient {
@@ -107,8 +109,8 @@ impl PeerClient {
     pub fn new(key: NodeKey, l2_chain_id: u64, timeouts: PeerTimeouts) -> Result<Self, PeerError> {
         let policy = EndpointPolicy::default();
         let http = policy.http_client(timeouts.connect)?;
-        let (sent, blake3) = (Arc::default(), Arc::default());
-        Ok(Self { key, l2_chain_id, timeouts, policy, http, sent, blake3 })
+        let (sent, incompatible) = (Arc::default(), Arc::default());
+        Ok(Self { key, l2_chain_id, timeouts, policy, http, sent, incompatible })
     }
 
     /// The addresses that this client and its clones may contact.
@@ -143,7 +145,9 @@ impl PeerClient {
         subject: Subject,
     ) -> Result<(Hello, Witness), PeerError> {
         let query = format!("signer={}&node={}", subject.signer, subject.node);
-        self.greet(url, expected, Some(&query)).await
+        let (hello, witness) = self.greet(url, expected, Some(&query)).await?;
+        let missing = || PeerError::Malformed("the report on the validator is missing".into());
+        Ok((hello, witness.ok_or_else(missing)?))
     }
 
     async fn greet(
@@ -151,7 +155,7 @@ impl PeerClient {
         url: &Url,
         expected: NodeId,
         query: Option<&str>,
-    ) -> Result<(Hello, Witness), PeerError> {
+    ) -> Result<(Hello, Option<Witness>), PeerError> {
         self.policy.check(url)?;
         let nonce = rand::random();
         // The signature gets a validator past the rate limit that all other callers share.
@@ -161,7 +165,7 @@ impl PeerClient {
             l2_chain_id: self.l2_chain_id,
             method: "GET",
             path: PATH_HELLO,
-            content: content_digest(&[]),
+            content: body_hash(&[]),
             time_ms: now_ms(),
             nonce,
         };
@@ -190,9 +194,8 @@ impl PeerClient {
                 got: hello.l2_chain_id,
             });
         }
-        let clock_differs =
-            hello.time_ms != 0 && hello.time_ms.abs_diff(now_ms()) > CLOCK_WINDOW_MS;
-        Ok((Hello { clock_differs, ..hello }, witness.unwrap_or_default()))
+        let clock_differs = hello.time_ms.abs_diff(now_ms()) > CLOCK_WINDOW_MS;
+        Ok((Hello { clock_differs, ..hello }, witness))
     }
 
     /// Sends transactions in order, split into as many messages as their size needs.
@@ -223,8 +226,7 @@ impl PeerClient {
         self.post(peer, PATH_SHARE, share, self.timeouts.request).await.map(drop)
     }
 
-    /// Asks whether the peer has cut the same batch. A peer whose version lacks this route is
-    /// assumed to agree.
+    /// Asks whether the peer has cut the same batch.
     ///
     /// # Errors
     /// Any [`PeerError`]. [`PeerError::Refused`] says what differs.
@@ -233,13 +235,7 @@ impl PeerClient {
         peer: &PeerTarget,
         header: &BatchHeader,
     ) -> Result<(), PeerError> {
-        match self.post(peer, PATH_BATCH, header.to_canonical(), self.timeouts.checkpoint).await {
-            // A load balancer in front of the node can also return 404.
-            Err(PeerError::Unsigned { status: 404, .. }) => {
-                self.hello(&peer.url, peer.node_id).await.map(drop)
-            }
-            answer => answer.map(drop),
-        }
+        self.post(peer, PATH_BATCH, header.to_canonical(), self.timeouts.checkpoint).await.map(drop)
     }
 
     /// Requests a checkpoint signature. The caller, which knows the validator set, must check the
@@ -290,7 +286,7 @@ impl PeerClient {
             l2_chain_id: self.l2_chain_id,
             method: "POST",
             path,
-            content: self.blake3.hash_for(peer.node_id, &body),
+            content: body_hash(&body),
             time_ms: now_ms(),
             nonce: rand::random(),
         };
@@ -312,9 +308,12 @@ impl PeerClient {
         response: Response,
     ) -> Result<Vec<u8>, PeerError> {
         let status = response.status().as_u16();
-        self.blake3.note(expected, response.headers());
         let responder = hex_header::<32>(response.headers(), HEADER_PEER);
         let signature = signature_header(response.headers());
+        // A response with neither header may come from a proxy, which has no protocol version.
+        if signature.is_some() || response.headers().contains_key(HEADER_PROTOCOL) {
+            self.check_version(url, expected, response.headers())?;
+        }
         let body = ande_http_client::body(response, MAX_ANSWER_BYTES).await;
         let body = body.map_err(|source| unreachable(url, source))?.ok_or_else(|| {
             PeerError::Malformed(format!("the response exceeds {MAX_ANSWER_BYTES} bytes"))
@@ -330,7 +329,7 @@ impl PeerClient {
                 got: format!("0x{}", hex::encode(responder)),
             });
         }
-        let message = answer_message(expected, request, status, content_digest(&body));
+        let message = answer_message(expected, request, status, body_hash(&body));
         if expected.verify(&message, &signature).is_err() {
             return Err(PeerError::BadSignature { url: url.to_string() });
         }
@@ -339,6 +338,19 @@ impl PeerClient {
         }
         let reason = one_line(&body, 500);
         Err(PeerError::Refused(PeerRefusal::from_status(status, reason)))
+    }
+
+    /// Checks the protocol version of a response. Callers retry failed requests quietly, but a
+    /// mismatch needs the operator, so it is logged here, once per peer.
+    fn check_version(&self, url: &Url, peer: NodeId, headers: &HeaderMap) -> Result<(), PeerError> {
+        let Err(mismatch) = check_version_header(headers) else {
+            self.incompatible.lock().remove(&peer);
+            return Ok(());
+        };
+        if self.incompatible.lock().insert(peer) {
+            warn!(%peer, host = url.host_str(), reason = %mismatch, "rejecting a peer");
+        }
+        Err(PeerError::WrongVersion { url: url.to_string(), mismatch })
     }
 }
 

@@ -2,6 +2,8 @@
 
 use ande_primitives::{DecodeError, NodeId};
 
+use crate::VersionMismatch;
+
 /// Why a node rejects the request of an authenticated peer.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PeerRefusal {
@@ -92,6 +94,14 @@ pub enum PeerError {
     BadSignature {
         /// The requested endpoint.
         url: String,
+    },
+    /// The peer runs a release that this node cannot work with.
+    #[error("{url} is rejected: {mismatch}")]
+    WrongVersion {
+        /// The requested endpoint.
+        url: String,
+        /// The peer's protocol version.
+        mismatch: VersionMismatch,
     },
     /// The peer serves another L2.
     #[error("{url} serves chain {got}, this node serves {expected}")]

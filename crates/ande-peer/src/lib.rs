@@ -4,6 +4,8 @@
 //! acceptances under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the
 //! requests. [`router`] authenticates them and calls the node's [`PeerHandler`].
 //!
+//! Every request and response names the [`PROTOCOL_VERSION`], and both sides reject any other.
+//!
 //! # Authentication
 //!
 //! Requests and responses are signed with the ed25519 node keys that the contract registers, so no
@@ -21,7 +23,6 @@
 //! forgery. [`MemberClaims`] weighs the unverified claims in introductions by stake.
 
 mod body_budget;
-mod body_hash;
 mod client;
 mod endpoint_policy;
 mod error;
@@ -32,10 +33,10 @@ mod messages;
 mod replay;
 mod resolver;
 mod server;
+mod version;
 mod wire;
 mod witness;
 
-pub use body_hash::{HEADER_BLAKE3, body_hash};
 pub use client::{PeerClient, PeerTarget, PeerTimeouts, http_client, join};
 pub use endpoint_policy::EndpointPolicy;
 pub use error::{PeerError, PeerRefusal};
@@ -46,10 +47,11 @@ pub use messages::{
     CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
 };
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
+pub use version::{PROTOCOL_VERSION, VersionMismatch, check_version};
 pub use wire::{
-    CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_SIGNATURE, HEADER_TIME,
-    MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
-    PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, RequestHead, answer_message, content_digest,
-    hello_digest,
+    CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_PROTOCOL, HEADER_SIGNATURE,
+    HEADER_TIME, MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH,
+    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, RequestHead, answer_message,
+    body_hash, hello_digest,
 };
 pub use witness::{Subject, Witness};

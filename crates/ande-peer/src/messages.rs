@@ -33,27 +33,19 @@ pub struct Hello {
     pub l2_chain_id: u64,
     /// Height of its latest block.
     pub height: Height,
-    /// Lowest height from which the node serves blocks with signed certificates. v0.1.0 has all.
-    #[serde(default)]
+    /// Lowest height from which the node serves blocks with signed certificates.
     pub votes_from: Height,
-    /// The node's fork schedule. Versions without forks omit it.
-    #[serde(default)]
+    /// The node's fork schedule.
     pub forks: ForkSchedule,
-    /// Number of forced transactions that are final on the node. v0.1.0 omits it.
-    #[serde(default)]
+    /// Number of forced transactions that are final on the node.
     pub forced: u64,
-    /// The hashes of the fee reports that the node would vote for. v0.2.0 omits them.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    /// The hashes of the fee reports that the node would vote for.
     pub reports: Vec<B256>,
-    /// Whether the node accepts block shares. v0.1.0 does not. The older field `takesShares` meant
-    /// shares hashed with SHA-256.
-    #[serde(default, rename = "takesBlake3Shares")]
+    /// Whether the node accepts block shares. Only a node that runs consensus does.
     pub takes_shares: bool,
-    /// Era of the node's latest block. v0.1.0 omits it.
-    #[serde(default)]
+    /// Era of the node's latest block.
     pub era: Era,
-    /// The node's clock in Unix milliseconds. v0.1.0 omits it, which reads as 0.
-    #[serde(default)]
+    /// The node's clock in Unix milliseconds.
     pub time_ms: u64,
     /// Set by the requester: the two clocks differ so much that the nodes reject each other's
     /// requests.

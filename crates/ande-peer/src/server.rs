@@ -22,15 +22,14 @@ use parking_lot::Mutex;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::{
-    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_BLAKE3, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER,
+    CLOCK_WINDOW_MS, CheckpointRequest, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_PROTOCOL,
     HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH,
-    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerLimits, PeerRefusal,
-    RequestHead, Subject, TransactionList, Witness, answer_message,
+    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PROTOCOL_VERSION, PeerLimits,
+    PeerRefusal, RequestHead, Subject, TransactionList, Witness, answer_message,
     body_budget::BodyBudget,
-    body_hash::is_hash_of,
-    content_digest, hello_digest,
+    body_hash, hello_digest,
     replay::{Fresh, ReplayCache},
-    wire::{hex_header, node_id_header, number_header, signature_header},
+    wire::{check_version_header, hex_header, node_id_header, number_header, signature_header},
     witness::{Greeting, Report},
 };
 
@@ -171,27 +170,38 @@ struct Accepted {
 }
 
 /// A request that is rejected before it is handled. Its response is not signed.
-struct TurnedAway(u16, &'static str);
+struct Rejection(u16, &'static str);
+
+/// The response to a request with another protocol version. The client shows this text.
+const WRONG_VERSION: Rejection = Rejection(
+    400,
+    "the two nodes have different protocol versions; run the same release on all nodes \
+     (docs/operators/upgrading.md)",
+);
 
 /// Status and body of a response.
 type Answer = (u16, Vec<u8>);
 
 async fn hello(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
     let nonce = hex_header::<16>(request.headers(), HEADER_NONCE);
+    let version = check_version_header(request.headers());
     let subject = Query::<Subject>::try_from_uri(request.uri()).ok();
     // Anybody can use up the shared limit. An allowed peer then gets through with its signature.
     let has_token = server.hellos.lock().take(Instant::now());
     if !has_token && server.accept(PATH_HELLO, request).await.is_err() {
-        return unsigned(&TurnedAway(429, "too many hello requests, try again in a second"));
+        return unsigned(&Rejection(429, "too many hello requests, try again in a second"));
     }
     let Some(nonce) = nonce else {
-        return unsigned(&TurnedAway(400, "a hello request needs a nonce of 16 bytes in hex"));
+        return unsigned(&Rejection(400, "a hello request needs a nonce of 16 bytes in hex"));
     };
+    if version.is_err() {
+        return unsigned(&WRONG_VERSION);
+    }
     let hello = server.handler.hello().await;
     let report = Report { witness: subject.map(|subject| server.handler.witness(subject.0)) };
     match serde_json::to_vec(&Greeting { hello, report }) {
         Ok(body) => server.signed(hello_digest(&nonce), (200, body)),
-        Err(_) => unsigned(&TurnedAway(500, "the hello response cannot be encoded")),
+        Err(_) => unsigned(&Rejection(500, "the hello response cannot be encoded")),
     }
 }
 
@@ -287,10 +297,10 @@ impl Server {
 
     /// Authenticates a request. Everything that costs memory or time comes after the signature
     /// check.
-    async fn accept(&self, path: &'static str, request: Request) -> Result<Accepted, TurnedAway> {
+    async fn accept(&self, path: &'static str, request: Request) -> Result<Accepted, Rejection> {
         let (parts, body) = request.into_parts();
         let headers = &parts.headers;
-        let malformed = TurnedAway(401, "the peer headers are missing or malformed");
+        let malformed = Rejection(401, "the peer headers are missing or malformed");
         let (Some(sender), Some(time_ms), Some(nonce), Some(content), Some(signature)) = (
             node_id_header(headers),
             number_header(headers, HEADER_TIME),
@@ -300,30 +310,31 @@ impl Server {
         ) else {
             return Err(malformed);
         };
+        check_version_header(headers).map_err(|_| WRONG_VERSION)?;
         if parts.uri.query().is_some() {
-            return Err(TurnedAway(400, "peer routes do not accept a query string"));
+            return Err(Rejection(400, "peer routes do not accept a query string"));
         }
         if !self.auth.allowed.borrow().contains(&sender) {
-            return Err(TurnedAway(403, "not the node of a registered validator with a seat"));
+            return Err(Rejection(403, "not the node of a registered validator with a seat"));
         }
         let now = now_ms();
         if time_ms.abs_diff(now) > CLOCK_WINDOW_MS {
-            return Err(TurnedAway(
+            return Err(Rejection(
                 401,
                 "the request's timestamp differs from this node's clock by more than 30 s",
             ));
         }
         if time_ms < self.started.by_clock(now) {
-            return Err(TurnedAway(401, "the request was made before this node started"));
+            return Err(Rejection(401, "the request was made before this node started"));
         }
         // Exact when the length was announced or there is no body; unknown when chunked.
         let length = body
             .size_hint()
             .exact()
             .and_then(|length| usize::try_from(length).ok())
-            .ok_or(TurnedAway(411, "the length of the body must be given"))?;
+            .ok_or(Rejection(411, "the length of the body must be given"))?;
         if length > MAX_BODY_BYTES {
-            return Err(TurnedAway(413, "the body is larger than 8 MiB"));
+            return Err(Rejection(413, "the body is larger than 8 MiB"));
         }
         let head = RequestHead {
             sender,
@@ -336,13 +347,13 @@ impl Server {
             nonce,
         };
         if sender.verify(&head.message(), &signature).is_err() {
-            return Err(TurnedAway(
+            return Err(Rejection(
                 401,
                 "the signature is not valid for this request and this node",
             ));
         }
         let (slot, bodies) = self.admit(sender, nonce, time_ms, now)?;
-        let full = TurnedAway(503, "too many large requests at the same time");
+        let full = Rejection(503, "too many large requests at the same time");
         let mut permits = bodies.acquire(length).await.ok_or(full)?;
         permits.push(slot);
         let body = self.read_body(body, length, B256::from(content)).await?;
@@ -356,7 +367,7 @@ impl Server {
         nonce: [u8; 16],
         time_ms: u64,
         now: u64,
-    ) -> Result<(OwnedSemaphorePermit, BodyBudget), TurnedAway> {
+    ) -> Result<(OwnedSemaphorePermit, BodyBudget), Rejection> {
         let limits = &self.auth.limits;
         let mut peers = self.peers.lock();
         if peers.len() > STATES_BEFORE_CLEANING {
@@ -372,19 +383,19 @@ impl Server {
         // Anyone who has seen a request can replay it, so a replay must not use up the signer's
         // rate limit.
         if !state.replay.knows(&nonce) && !state.bucket.take(Instant::now()) {
-            return Err(TurnedAway(429, "too many requests"));
+            return Err(Rejection(429, "too many requests"));
         }
         match state.replay.take(nonce, time_ms, now) {
             Fresh::Yes => {}
-            Fresh::Replayed => return Err(TurnedAway(401, "the request was already received")),
-            Fresh::Full => return Err(TurnedAway(429, "too many requests")),
+            Fresh::Replayed => return Err(Rejection(401, "the request was already received")),
+            Fresh::Full => return Err(Rejection(429, "too many requests")),
         }
         state
             .in_flight
             .clone()
             .try_acquire_owned()
             .map(|slot| (slot, state.bodies.clone()))
-            .map_err(|_| TurnedAway(429, "too many requests at the same time"))
+            .map_err(|_| Rejection(429, "too many requests at the same time"))
     }
 
     async fn read_body(
@@ -392,31 +403,30 @@ impl Server {
         body: Body,
         length: usize,
         content: B256,
-    ) -> Result<bytes::Bytes, TurnedAway> {
+    ) -> Result<bytes::Bytes, Rejection> {
         let body =
             tokio::time::timeout(self.auth.limits.body_timeout, axum::body::to_bytes(body, length))
                 .await
-                .map_err(|_| TurnedAway(408, "the body did not arrive in time"))?
-                .map_err(|_| TurnedAway(400, "the body cannot be read"))?;
-        if !is_hash_of(content, &body) {
-            return Err(TurnedAway(401, "the body does not match the signed hash"));
+                .map_err(|_| Rejection(408, "the body did not arrive in time"))?
+                .map_err(|_| Rejection(400, "the body cannot be read"))?;
+        if body_hash(&body) != content {
+            return Err(Rejection(401, "the body does not match the signed hash"));
         }
         Ok(body)
     }
 
     fn signed(&self, request: B256, (status, body): Answer) -> Response<Body> {
-        let message = answer_message(self.me, request, status, content_digest(&body));
+        let message = answer_message(self.me, request, status, body_hash(&body));
         let signature = self.auth.key.sign(&message);
         respond(status, body, |response| {
             response
                 .header(HEADER_PEER, hex::encode(self.me.0))
-                .header(HEADER_BLAKE3, "1")
                 .header(HEADER_SIGNATURE, hex::encode(signature.0))
         })
     }
 }
 
-fn unsigned(refused: &TurnedAway) -> Response<Body> {
+fn unsigned(refused: &Rejection) -> Response<Body> {
     respond(refused.0, refused.1.as_bytes().to_vec(), |response| response)
 }
 
@@ -425,7 +435,7 @@ fn respond(
     body: Vec<u8>,
     add: impl FnOnce(axum::http::response::Builder) -> axum::http::response::Builder,
 ) -> Response<Body> {
-    add(Response::builder().status(status))
+    add(Response::builder().status(status).header(HEADER_PROTOCOL, PROTOCOL_VERSION))
         .body(Body::from(body))
         // Statuses and headers are all our own constants and hex.
         .unwrap_or_else(|_| Response::new(Body::empty()))

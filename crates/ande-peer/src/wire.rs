@@ -1,18 +1,22 @@
-//! What is signed, and in which headers it travels.
+//! The signed bytes of requests and responses, and the headers that carry them.
 
 use alloy_primitives::B256;
 use ande_primitives::{NodeId, NodeKey, NodeSignature};
 use axum::http::HeaderMap;
-use ring::digest::{SHA256, digest};
 
+use crate::{PROTOCOL_VERSION, VersionMismatch, check_version};
+
+/// Header with the sender's [`PROTOCOL_VERSION`]. It is not signed, because forging it can only
+/// cause a rejection.
+pub const HEADER_PROTOCOL: &str = "x-ande-protocol";
 /// Header with the sender's node id, 32 bytes in hex.
 pub const HEADER_PEER: &str = "x-ande-peer";
 /// Header with the sending time in milliseconds since the Unix epoch.
 pub const HEADER_TIME: &str = "x-ande-time";
 /// Header with a random nonce, 16 bytes in hex.
 pub const HEADER_NONCE: &str = "x-ande-nonce";
-/// Header with the SHA-256 or BLAKE3 of the body in hex, so that the signature can be judged before the body
-/// is read.
+/// Header with the [`body_hash`] in hex, so that the signature can be verified before the body is
+/// read.
 pub const HEADER_CONTENT: &str = "x-ande-content";
 /// Header with the ed25519 signature, 64 bytes in hex.
 pub const HEADER_SIGNATURE: &str = "x-ande-signature";
@@ -32,7 +36,7 @@ pub const PATH_ACCEPTANCE: &str = "/peer/v1/acceptance";
 
 /// Largest request body in bytes.
 pub const MAX_BODY_BYTES: usize = 8 << 20;
-/// Largest answer body in bytes.
+/// Largest response body in bytes.
 pub const MAX_ANSWER_BYTES: usize = 64 << 10;
 /// How far the clocks of two nodes may be apart, in milliseconds.
 pub const CLOCK_WINDOW_MS: u64 = 30_000;
@@ -43,9 +47,9 @@ pub type Nonce = [u8; 16];
 /// Everything of a request that its signature covers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RequestHead<'a> {
-    /// Who asks.
+    /// The node that sends the request.
     pub sender: NodeId,
-    /// Who is asked.
+    /// The node that the request is meant for.
     pub recipient: NodeId,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
@@ -53,7 +57,7 @@ pub struct RequestHead<'a> {
     pub method: &'a str,
     /// Path from `/peer/` on.
     pub path: &'a str,
-    /// SHA-256 of the body, or BLAKE3 for a node that [takes it](crate::HEADER_BLAKE3).
+    /// The [`body_hash`].
     pub content: B256,
     /// Milliseconds since the Unix epoch.
     pub time_ms: u64,
@@ -80,36 +84,37 @@ impl RequestHead<'_> {
         out
     }
 
-    /// Digest that the answer is bound to.
+    /// Digest that the response is bound to.
     #[must_use]
     pub fn digest(&self) -> B256 {
-        content_digest(&self.message())
+        body_hash(&self.message())
     }
 
     /// The headers of the signed request.
     #[must_use]
-    pub fn headers(&self, key: &NodeKey) -> [(&'static str, String); 5] {
+    pub fn headers(&self, key: &NodeKey) -> [(&'static str, String); 6] {
         [
             (HEADER_PEER, hex::encode(self.sender.0)),
             (HEADER_TIME, self.time_ms.to_string()),
             (HEADER_NONCE, hex::encode(self.nonce)),
             (HEADER_CONTENT, hex::encode(self.content)),
             (HEADER_SIGNATURE, hex::encode(key.sign(&self.message()).0)),
+            (HEADER_PROTOCOL, PROTOCOL_VERSION.to_string()),
         ]
     }
 }
 
-/// Digest that the answer to an introduction is bound to: only the challenge, since the asking
-/// side may not know yet whom it reached.
+/// Digest that a hello response is bound to. It covers only the nonce, because the client may not
+/// know yet which node it has reached.
 #[must_use]
 pub fn hello_digest(nonce: &Nonce) -> B256 {
     let mut out = Vec::with_capacity(40);
     out.extend_from_slice(b"ANDE peer hello 1\0");
     out.extend_from_slice(nonce);
-    content_digest(&out)
+    body_hash(&out)
 }
 
-/// The signed bytes of an answer to the request with digest `request`.
+/// The signed bytes of a response to the request with digest `request`.
 #[must_use]
 pub fn answer_message(responder: NodeId, request: B256, status: u16, content: B256) -> Vec<u8> {
     let mut out = Vec::with_capacity(128);
@@ -121,10 +126,10 @@ pub fn answer_message(responder: NodeId, request: B256, status: u16, content: B2
     out
 }
 
-/// SHA-256.
+/// The BLAKE3 hash by which a signature covers a body.
 #[must_use]
-pub fn content_digest(bytes: &[u8]) -> B256 {
-    B256::from_slice(digest(&SHA256, bytes).as_ref())
+pub fn body_hash(bytes: &[u8]) -> B256 {
+    B256::new(blake3::hash(bytes).into())
 }
 
 /// Reads exactly `N` bytes of hex from a header, with or without `0x`.
@@ -148,6 +153,10 @@ fn single<'h>(headers: &'h HeaderMap, name: &str) -> Option<&'h str> {
     let first = values.next()?;
     // Two values would let two readers see different requests.
     if values.next().is_some() { None } else { first.to_str().ok() }
+}
+
+pub(crate) fn check_version_header(headers: &HeaderMap) -> Result<(), VersionMismatch> {
+    check_version(number_header(headers, HEADER_PROTOCOL))
 }
 
 pub(crate) fn node_id_header(headers: &HeaderMap) -> Option<NodeId> {

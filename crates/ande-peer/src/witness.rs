@@ -1,7 +1,6 @@
 //! The part of a hello in which a node reports what it has seen of the validator that asks.
 //!
-//! The request names that validator in its query. Nodes before v0.4.0 ignore the query, and their
-//! response reads as an empty report.
+//! The request names that validator in its query.
 
 use std::sync::LazyLock;
 
@@ -60,6 +59,6 @@ pub(crate) struct Greeting {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Report {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) witness: Option<Witness>,
 }

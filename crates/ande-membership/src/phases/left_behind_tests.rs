@@ -18,7 +18,8 @@ impl PeerHandler for Ahead {
     async fn hello(&self) -> Hello {
         let hello = json!({
             "nodeId": self.0, "name": "", "p2pAddress": "", "version": "",
-            "l2ChainId": identity().l2_chain_id, "height": 1_000_000,
+            "l2ChainId": identity().l2_chain_id, "height": 1_000_000, "votesFrom": 0, "forks": {},
+            "forced": 0, "reports": [], "takesShares": false, "era": 0, "timeMs": 0,
         });
         serde_json::from_value(hello).unwrap()
     }

@@ -1,14 +1,11 @@
-//! Answers that are not from the asked peer.
-
-use std::sync::Arc;
+//! Responses that do not come from the requested peer.
 
 use alloy_primitives::{B256, Bytes};
 use ande_peer::{
-    HEADER_PEER, HEADER_SIGNATURE, PATH_BATCH, PATH_HELLO, PeerAuth, PeerError, PeerLimits,
-    PeerTarget, answer_message, content_digest, router,
+    HEADER_PEER, HEADER_PROTOCOL, HEADER_SIGNATURE, PATH_HELLO, PROTOCOL_VERSION, PeerError,
+    PeerLimits, PeerTarget, answer_message, body_hash,
 };
-use axum::{Router, http::StatusCode, response::IntoResponse, routing::post};
-use tokio::sync::watch;
+use axum::{Router, response::IntoResponse};
 
 use crate::fixture::{CHAIN, Node, batch, client, key, listen, serve, serve_with};
 
@@ -24,8 +21,12 @@ async fn the_introduction_must_come_from_the_registered_node() {
     assert_eq!(response.status(), 400, "no nonce");
 }
 
-/// A server that answers every request the same way.
-async fn impostor(status: u16, headers: Vec<(&'static str, String)>, body: Vec<u8>) -> PeerTarget {
+/// A server that sends the same response to every request.
+pub async fn impostor(
+    status: u16,
+    headers: Vec<(&'static str, String)>,
+    body: Vec<u8>,
+) -> PeerTarget {
     let app = Router::new().fallback(move || {
         let (headers, body) = (headers.clone(), body.clone());
         async move {
@@ -41,14 +42,8 @@ async fn impostor(status: u16, headers: Vec<(&'static str, String)>, body: Vec<u
 }
 
 #[tokio::test]
-async fn only_a_node_that_does_not_know_the_question_is_assumed_to_have_a_batch() {
+async fn only_a_signed_success_counts_as_agreement_on_a_batch() {
     let (peer, header) = (client(2), batch(1).header);
-    let auth = PeerAuth::new(key(1), CHAIN, watch::channel(Arc::default()).1);
-    let first_release = Router::new()
-        .route(PATH_BATCH, post(async || StatusCode::NOT_FOUND))
-        .fallback_service(router(auth, Arc::new(Node::default())));
-    let url = format!("http://{}", listen(first_release).await);
-    peer.compare_batch(&PeerTarget::new(key(1).id(), &url).unwrap(), &header).await.unwrap();
     for status in [200, 404, 503] {
         assert!(
             peer.compare_batch(&impostor(status, vec![], vec![]).await, &header).await.is_err()
@@ -68,8 +63,9 @@ async fn forged_answers_are_not_believed() {
     assert!(matches!(refused, PeerError::Unsigned { status: 200, .. }), "{refused}");
 
     // Signed by the right node, but for another request.
-    let message = answer_message(key(1).id(), B256::ZERO, 200, content_digest(&[]));
+    let message = answer_message(key(1).id(), B256::ZERO, 200, body_hash(&[]));
     let replayed = vec![
+        (HEADER_PROTOCOL, PROTOCOL_VERSION.to_string()),
         (HEADER_PEER, hex::encode(key(1).id().0)),
         (HEADER_SIGNATURE, hex::encode(key(1).sign(&message).0)),
     ];
@@ -78,6 +74,7 @@ async fn forged_answers_are_not_believed() {
     assert!(matches!(refused, PeerError::BadSignature { .. }), "{refused}");
 
     let foreign = vec![
+        (HEADER_PROTOCOL, PROTOCOL_VERSION.to_string()),
         (HEADER_PEER, hex::encode(key(8).id().0)),
         (HEADER_SIGNATURE, hex::encode(key(8).sign(&message).0)),
     ];

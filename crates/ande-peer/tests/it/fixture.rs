@@ -12,7 +12,7 @@ use ande_clock::now_ms;
 use ande_peer::{
     CheckpointRequest, HEADER_SIGNATURE, Hello, PATH_TRANSACTIONS, PeerAuth, PeerClient,
     PeerHandler, PeerLimits, PeerRefusal, PeerTarget, PeerTimeouts, RequestHead, TransactionList,
-    content_digest, router,
+    body_hash, router,
 };
 use ande_primitives::{
     BatchHeader, Canonical, Checkpoint, DaPointer, Domain, Epoch, Era, Height, NodeId, NodeKey,
@@ -145,7 +145,7 @@ pub fn head(body: &[u8]) -> RequestHead<'static> {
         l2_chain_id: CHAIN,
         method: "POST",
         path: PATH_TRANSACTIONS,
-        content: content_digest(body),
+        content: body_hash(body),
         time_ms: now_ms(),
         nonce: rand::random(),
     }

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, unreachable_pub)]
 
 mod answers;
-mod body_hash;
 mod exchange;
 mod fixture;
 mod requests;
+mod version;

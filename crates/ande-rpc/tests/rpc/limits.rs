@@ -168,13 +168,16 @@ async fn validators_connect_while_clients_of_their_address_hold_all_connections(
         let name = alloy_primitives::hex::encode(node_key(2).id().0);
         let forged = format!(
             "POST {PATH_TRANSACTIONS} HTTP/1.1\r\nhost: x\r\n{HEADER_PEER}: {name}\r\n\
-             x-ande-time: {}\r\nx-ande-nonce: {:032}\r\n{}: {:064}\r\n{}: {:0128}\r\n\r\n",
+             x-ande-time: {}\r\nx-ande-nonce: {:032}\r\n{}: {:064}\r\n{}: {:0128}\r\n\
+             {}: {}\r\n\r\n",
             ande_clock::now_ms(),
             0,
             ande_peer::HEADER_CONTENT,
             0,
             ande_peer::HEADER_SIGNATURE,
-            0
+            0,
+            ande_peer::HEADER_PROTOCOL,
+            ande_peer::PROTOCOL_VERSION
         );
         let response = exchange(&node, forged.as_bytes()).await;
         assert!(response.contains("the signature is not valid for this request"), "{response}");
@@ -192,7 +195,7 @@ async fn a_signed_request_keeps_its_connection_beyond_the_limit() {
         l2_chain_id: CHAIN,
         method: "POST",
         path: PATH_TRANSACTIONS,
-        content: ande_peer::content_digest(&[]),
+        content: ande_peer::body_hash(&[]),
         time_ms: ande_clock::now_ms(),
         nonce: [1; 16],
     };
