@@ -22,7 +22,6 @@ use crate::{
     codec::Codec,
     context::Address,
     height_sets::HeightSets,
-    network::advertised_name,
     platform::{Machine, Platform, System, WalStorage},
     service::Service,
     signing::{EarlierVotes, EngineSigner, EngineVerifier},
@@ -133,7 +132,7 @@ impl BftEngine {
         let proof = Codec.encode(&proof).map_err(|error| start(&error))?;
         let address = self.signer.address();
         let identity = NetworkIdentity::new_validator(
-            advertised_name(&self.config.moniker),
+            self.config.moniker.clone(),
             keypair(node_key).map_err(|error| start(&error))?,
             address.to_string(),
             proof,

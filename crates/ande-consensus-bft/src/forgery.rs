@@ -14,7 +14,7 @@ use tokio::sync::mpsc;
 use crate::{
     codec::Codec,
     height_sets::HeightSets,
-    signing::{EngineSigner, Format, UNSIGNED},
+    signing::{EngineSigner, UNSIGNED},
     wire::{Init, ProposalPart, StreamKey},
 };
 
@@ -43,7 +43,7 @@ pub async fn forge_proposal(
         length: u32::try_from(bytes.len()).ok()?,
         signature: UNSIGNED,
     };
-    init.signature = signer.sign_part(&init, Format::Current).await?;
+    init.signature = signer.sign_part(&init).await?;
     let stream = StreamId::new(StreamKey { height, round: init.round, nonce: 0 }.to_bytes());
     let parts = [ProposalPart::Init(init), ProposalPart::Data(bytes)].map(StreamContent::Data);
 

@@ -31,9 +31,7 @@ pub(crate) struct Init {
 }
 
 impl SignedPart for Init {
-    const TAG: &str = "proposal-init";
-    // The block hash commits to the era, and a block of another era is dropped before it has any effect.
-    const IS_SAFE_TO_REPLAY: bool = true;
+    const TAG: &str = "proposal-init/2";
 
     fn height(&self) -> Height {
         self.height
@@ -64,7 +62,7 @@ pub(crate) struct Wake {
 }
 
 impl SignedPart for Wake {
-    const TAG: &str = "wake";
+    const TAG: &str = "wake/2";
 
     fn height(&self) -> Height {
         self.height
@@ -89,7 +87,7 @@ pub(crate) struct Pass {
 }
 
 impl SignedPart for Pass {
-    const TAG: &str = "pass";
+    const TAG: &str = "pass/2";
 
     fn height(&self) -> Height {
         self.height

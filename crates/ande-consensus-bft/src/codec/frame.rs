@@ -12,8 +12,9 @@ use crate::{
     wire::pol_to_wire,
 };
 
-/// First byte of every message.
-const WIRE_VERSION: u8 = 1;
+/// First byte of every message. The consensus WAL stores messages too, so this byte belongs to the
+/// stored format and does not follow [`ande_peer::PROTOCOL_VERSION`].
+const FRAME_VERSION: u8 = 1;
 /// Version and tag.
 pub(super) const FRAME_BYTES: usize = 2;
 /// Highest round that is read. A chain that needed this many rounds is dead; the bound keeps
@@ -75,7 +76,7 @@ impl From<alloy_rlp::Error> for CodecError {
 /// Encodes a message.
 pub(super) fn frame<T: Encodable>(tag: Tag, value: &T) -> Bytes {
     let mut out = Vec::with_capacity(FRAME_BYTES + value.length());
-    out.push(WIRE_VERSION);
+    out.push(FRAME_VERSION);
     out.push(tag as u8);
     value.encode(&mut out);
     out.into()
@@ -88,8 +89,10 @@ pub(super) fn unframe(bytes: &[u8], limit: usize) -> Result<(u8, &[u8]), CodecEr
     }
     match bytes {
         [] | [_] => Err(DecodeError::Empty.into()),
-        [WIRE_VERSION, tag, body @ ..] => Ok((*tag, body)),
-        [version, ..] => Err(DecodeError::Version { got: *version, expected: WIRE_VERSION }.into()),
+        [FRAME_VERSION, tag, body @ ..] => Ok((*tag, body)),
+        [version, ..] => {
+            Err(DecodeError::Version { got: *version, expected: FRAME_VERSION }.into())
+        }
     }
 }
 

@@ -77,8 +77,6 @@ pub enum Rejection {
     Quota,
     /// The message is too old or too far ahead.
     Height,
-    /// The message is a copy for legacy nodes.
-    WithoutEra,
 }
 
 impl Rejection {
@@ -99,7 +97,6 @@ impl Rejection {
             Self::Rate => "rate",
             Self::Quota => "quota",
             Self::Height => "height",
-            Self::WithoutEra => "without_era",
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_peer::PROTOCOL_VERSION;
 use malachitebft_network::{
     ChannelNames, Config, DiscoveryConfig, GossipSubConfig, ProtocolNames, PubSubMaxSizePerTopic,
     PubSubProtocol, TransportProtocol,
@@ -34,7 +35,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         gossipsub: mesh(engine.block_time),
         // A connection checks the signature of every envelope in an RPC before any rate limit applies.
         pubsub_max_size: 256 << 10,
-        // What the codec would refuse is not even buffered.
+        // A message that is too large for the codec is not even buffered.
         pubsub_max_size_per_topic: PubSubMaxSizePerTopic {
             consensus: Some(4 << 10),
             proposal_parts: Some(160 << 10),
@@ -46,35 +47,40 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         sync_request_timeout: sync.request_timeout,
         sync_max_request_size: 1 << 10,
         sync_parallel_requests: sync.parallel_requests,
+        // Gossip and sync have the protocol version in their names, so no vote or block passes between
+        // two versions, not even before the handshake. The handshake needs the other names to be equal.
         protocol_names: ProtocolNames {
             consensus: format!("/ande/{chain}/consensus/1"),
             discovery_kad: format!("/ande/{chain}/kad/1"),
             discovery_regres: format!("/ande/{chain}/discovery/1"),
-            sync: format!("/ande/{chain}/sync/1"),
+            sync: format!("/ande/{chain}/sync/{PROTOCOL_VERSION}"),
             validator_proof: format!("/ande/{chain}/validator-proof/1"),
         },
         channel_names: ChannelNames {
-            consensus: format!("/ande/{chain}/votes"),
-            proposal_parts: format!("/ande/{chain}/parts"),
+            consensus: format!("/ande/{chain}/votes/{PROTOCOL_VERSION}"),
+            proposal_parts: format!("/ande/{chain}/parts/{PROTOCOL_VERSION}"),
             sync: format!("/ande/{chain}/status"),
-            liveness: format!("/ande/{chain}/liveness"),
+            liveness: format!("/ande/{chain}/liveness/{PROTOCOL_VERSION}"),
         },
     }
 }
 
-/// Who publishes sends to all. What a broken link or a hostile proposer keeps from a validator must reach it
-/// before its own turn. With slow blocks it can ask for that; with fast ones a mesh passes everything on, which
-/// brings each small message up to seven times.
+/// An author sends its message to all peers. A message that a broken link or a Byzantine proposer
+/// keeps from a validator must still arrive before that validator's turn. With slow blocks, the
+/// validator has time to request it. With fast blocks, a mesh relays every message, so a small message
+/// arrives up to seven times.
 fn mesh(block_time: Duration) -> GossipSubConfig {
     let mesh = GossipSubConfig { enable_flood_publish: true, ..GossipSubConfig::default() };
     if block_time < SLOW_BLOCKS {
         return mesh;
     }
-    // The upper bound stays: older programs ask for a mesh, and below three the library would panic.
+    // The upper bound stays: any peer can ask to join the mesh, and gossipsub panics if it then has
+    // to prune the mesh to a bound below three.
     GossipSubConfig { mesh_n: 0, mesh_n_low: 0, mesh_outbound_min: 0, ..mesh }
 }
 
-/// How long large parts wait before they are [passed on](super::forwarding). So much later they get around a broken link.
+/// Delay before large parts are [relayed](super::forwarding). A part that must get around a broken link
+/// arrives that much later.
 pub(super) fn forwarding_delay(engine: &BftConfig) -> Duration {
     if engine.block_time < SLOW_BLOCKS {
         engine.block_time.min(engine.propose_timeout) / 5

@@ -1,15 +1,8 @@
-//! Gossipsub as the library sets it up, but no peer takes the id of another's message, and what was
-//! asked for in vain is asked for again.
+//! Configures gossipsub: topics, size limits, message ids and peer scoring.
 
-use std::{
-    collections::HashMap,
-    hash::{Hash as _, Hasher as _},
-    mem,
-    time::{Duration, Instant},
-};
+use std::time::Duration;
 
 use libp2p::{
-    PeerId,
     gossipsub::{
         ConfigBuilder, Message, MessageAuthenticity, MessageId, PeerScoreParams,
         WhitelistSubscriptionFilter,
@@ -18,29 +11,13 @@ use libp2p::{
 };
 use malachitebft_metrics::Registry;
 use malachitebft_network::{BoxError, Channel, Config, behaviour::GossipsubBehaviour};
-use parking_lot::Mutex;
-use seahash::SeaHasher;
 
-/// Bytes of an envelope besides its topic, at most: author, number, signature.
+/// Maximum size of an envelope's author, sequence number and signature.
 const ENVELOPE: usize = 128;
-/// Time after which a message may be asked for again. Peers tell for three seconds that they have
-/// it.
-const ANSWER: Duration = Duration::from_millis(500);
-/// Longer than gossipsub takes a message with a known id for a copy.
-const ID_MEMORY: Duration = Duration::from_secs(90);
-
-/// Gossipsub that has joined the topics of consensus.
-pub(super) fn gossip(
-    config: &Config,
-    keys: &Keypair,
-    registry: &mut Registry,
-) -> Result<GossipsubBehaviour, BoxError> {
-    let ids = Mutex::new(MessageIds::new(Instant::now()));
-    let mut settings = settings(config);
-    settings
-        .message_id_fn(move |message| ids.lock().id(hash(message), message.source, Instant::now()));
-    join(config, &settings, keys, registry)
-}
+/// Time after which a message may be requested again. Peers advertise a message for three seconds.
+const IWANT_TIMEOUT: Duration = Duration::from_millis(500);
+/// Length of a message id, as on Ethereum's consensus network.
+const ID_BYTES: usize = 20;
 
 fn settings(config: &Config) -> ConfigBuilder {
     let (mesh, names, sizes) =
@@ -52,7 +29,8 @@ fn settings(config: &Config) -> ConfigBuilder {
         .mesh_n_low(mesh.mesh_n_low)
         .mesh_n_high(mesh.mesh_n_high)
         .mesh_outbound_min(mesh.mesh_outbound_min)
-        .iwant_followup_time(ANSWER)
+        .message_id_fn(message_id)
+        .iwant_followup_time(IWANT_TIMEOUT)
         .flood_publish(mesh.enable_flood_publish)
         // Gossipsub relays a message only after admission control has accepted it.
         .validate_messages();
@@ -68,10 +46,9 @@ fn settings(config: &Config) -> ConfigBuilder {
     settings
 }
 
-/// Gossipsub that knows only the topics of consensus.
-fn join(
+/// Creates a gossipsub behaviour that subscribes to the consensus topics and ignores all others.
+pub(super) fn gossip(
     config: &Config,
-    settings: &ConfigBuilder,
     keys: &Keypair,
     registry: &mut Registry,
 ) -> Result<GossipsubBehaviour, BoxError> {
@@ -80,7 +57,7 @@ fn join(
         .map(|channel| channel.to_gossipsub_topic(&config.channel_names));
     let mut gossip = GossipsubBehaviour::new_with_subscription_filter(
         MessageAuthenticity::Signed(keys.clone()),
-        settings.build()?,
+        settings(config).build()?,
         WhitelistSubscriptionFilter(topics.clone().map(|topic| topic.hash()).collect()),
     )?;
     // Only the application score counts. Without scoring, gossipsub never stops waiting for a
@@ -100,54 +77,40 @@ fn join(
     Ok(gossip)
 }
 
-/// The id of a message in v0.1.0, by which nodes tell each other what they have.
-fn hash(message: &Message) -> u64 {
-    let mut hasher = SeaHasher::new();
-    message.hash(&mut hasher);
-    hasher.finish()
-}
-
-/// Anybody can make a message with a given [`hash`], and the true one would then be dropped as a
-/// copy. So a hash is the id only for the author who used it first.
-struct MessageIds {
-    authors: HashMap<u64, Option<PeerId>>,
-    /// Those of the time before `since`.
-    older: HashMap<u64, Option<PeerId>>,
-    since: Instant,
-}
-
-impl MessageIds {
-    fn new(now: Instant) -> Self {
-        Self { authors: HashMap::new(), older: HashMap::new(), since: now }
+/// Gossipsub drops a message whose id it has seen. The id therefore covers the author, so that no
+/// peer can suppress another's message, and the data, so that no author can hide a message behind
+/// another one. The sequence number lets an author repeat a message.
+fn message_id(message: &Message) -> MessageId {
+    let author = message.source.map(|author| author.to_bytes()).unwrap_or_default();
+    let sequence = message.sequence_number.unwrap_or_default().to_be_bytes();
+    let mut hasher = blake3::Hasher::new();
+    for field in [&author[..], &sequence, message.topic.as_str().as_bytes(), &message.data] {
+        hasher.update(&(field.len() as u64).to_be_bytes()).update(field);
     }
-
-    fn id(&mut self, hash: u64, author: Option<PeerId>, now: Instant) -> MessageId {
-        if now - self.since > ID_MEMORY {
-            (self.older, self.since) = (mem::take(&mut self.authors), now);
-        }
-        let first =
-            self.authors.entry(hash).or_insert_with(|| *self.older.get(&hash).unwrap_or(&author));
-        let other = author.filter(|_| author != *first).map(PeerId::to_bytes);
-        [&hash.to_be_bytes()[..], &other.unwrap_or_default()].concat().into()
-    }
+    MessageId::new(&hasher.finalize().as_bytes()[..ID_BYTES])
 }
 
 #[cfg(test)]
 mod tests {
+    use libp2p::{PeerId, gossipsub::TopicHash};
+
     use super::*;
 
     #[test]
-    fn nobody_takes_the_id_of_anothers_message() {
-        let (start, [thief, author]) = (Instant::now(), [(); 2].map(|()| Some(PeerId::random())));
-        let mut ids = MessageIds::new(start);
-        let taken = ids.id(7, thief, start + ID_MEMORY);
-        assert_eq!(taken.0, 7_u64.to_be_bytes());
-        let own = ids.id(7, author, start + ID_MEMORY * 2);
-        assert_ne!(own, taken);
-        assert_eq!(ids.id(7, author, start + ID_MEMORY * 2), own, "a copy is one");
-        for later in [4, 6] {
-            ids.id(8, thief, start + ID_MEMORY * later);
+    fn the_id_covers_every_field_of_a_message() {
+        let message = Message {
+            source: Some(PeerId::random()),
+            data: b"data".to_vec(),
+            sequence_number: Some(1),
+            topic: TopicHash::from_raw("votes"),
+        };
+        for other in [
+            Message { source: Some(PeerId::random()), ..message.clone() },
+            Message { data: b"other".to_vec(), ..message.clone() },
+            Message { sequence_number: Some(2), ..message.clone() },
+            Message { topic: TopicHash::from_raw("parts"), ..message.clone() },
+        ] {
+            assert_ne!(message_id(&other), message_id(&message), "{other:?}");
         }
-        assert_eq!(ids.id(7, author, start + ID_MEMORY * 6), taken, "it is forgotten");
     }
 }

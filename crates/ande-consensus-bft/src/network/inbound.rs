@@ -19,14 +19,13 @@ use super::{
     swarm::Behaviour,
     traffic::{Traffic, engine_id},
 };
-use crate::{backlog::Backlog, signing::LegacySigners};
+use crate::backlog::Backlog;
 
 /// The inputs with which the network decides on the messages of peers.
 pub struct Policy {
     pub(super) admission: Box<dyn Admit>,
     /// The progress of consensus on this node. A new height releases the messages held for it.
     pub progress: watch::Receiver<Option<Progress>>,
-    pub(super) legacy: LegacySigners,
     pub(super) rates: Rates,
     pub(super) metrics: Metrics,
 }
@@ -92,8 +91,8 @@ impl Inbound {
 impl Traffic {
     /// Decides on a gossip message that has just arrived. Returns the event for Malachite if the message is accepted.
     pub(super) fn on_message(&mut self, received: Received, envelope: Envelope) -> Option<Event> {
-        // Older versions relay without verifying, and a relay can replay an author's old envelopes. So a peer answers only
-        // for the messages that it has both written and sent.
+        // A relay can replay an author's old envelopes, and an honest relay may be in another era
+        // than this node. So only the messages that a peer has both authored and sent count against it.
         let (from, is_own) = (envelope.from, envelope.author == envelope.from);
         self.decide(received, envelope).unwrap_or_else(|rejection| {
             if rejection.is_fault() && is_own && self.peers.bans.strike(from, Instant::now()) {
@@ -190,12 +189,11 @@ impl Traffic {
         progress.as_ref().is_some_and(|it| self.peers.roster.member(peer, &it.start.set).is_some())
     }
 
-    /// Tells the limits that depend on membership, and the verifier, who the peers are now.
+    /// Updates the limits that depend on which peers are members of the validator set.
     pub(super) fn apply_roster(&mut self) {
         let (now, roster) = (Instant::now(), &self.peers.roster);
         let Inbound { policy, limits, .. } = &mut self.inbound;
         limits.retain(|_, it| !(it.events.is_full(now) && it.statuses.is_full(now)));
-        policy.legacy.replace(roster.legacy_signers());
         let members = policy.progress.borrow().as_ref().map(|it| roster.members(&it.start.set));
         let Some(members) = members else { return };
         let connected = self.swarm.connected_peers();

@@ -16,7 +16,7 @@ use crate::{
     codec::Codec,
     context::{Ctx, Proposal, ValidatorSet, Vote},
     shares::Share,
-    signing::{EngineVerifier, PartSignatureError, SignedPart},
+    signing::{EngineVerifier, SignedPart},
     wire::{ProposalPart, StreamKey},
 };
 
@@ -132,8 +132,5 @@ fn signer(
     if part.height() != current.height {
         return Err(Rejection::Malformed);
     }
-    verifier.part_signer(part).map_err(|error| match error {
-        PartSignatureError::Invalid => Rejection::Signature,
-        PartSignatureError::WithoutEra => Rejection::WithoutEra,
-    })
+    verifier.part_signer(part).ok_or(Rejection::Signature)
 }

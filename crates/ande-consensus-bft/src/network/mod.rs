@@ -1,9 +1,9 @@
 //! The consensus network: Malachite's protocols over connections that this module manages.
 //!
 //! Malachite's own network loop talks to an unauthenticated peer until that peer identifies itself,
-//! keeps dead connections, and gives up dialling. This module replaces the loop and keeps the wire
-//! format. It also limits [connections](slots) and their [rates](metered), and applies [admission
-//! control](admission) before Malachite sees a message or the node relays it.
+//! keeps dead connections, and gives up dialling. This module replaces the loop. It also checks each
+//! peer's [protocol version](handshakes), limits [connections](slots) and their [rates](metered), and
+//! applies [admission control](admission) before Malachite sees a message or the node relays it.
 
 mod admission;
 mod bans;
@@ -12,11 +12,11 @@ mod config;
 mod flooder;
 mod forwarding;
 mod gossip;
+mod handshakes;
 mod inbound;
 mod key_proofs;
 mod message;
 mod metered;
-mod peer_metrics;
 mod peers;
 mod rates;
 mod redials;
@@ -39,10 +39,10 @@ use malachitebft_network::{BoxError, handle::Handle};
 use ractor::{Actor, ActorProcessingErr, SpawnErr};
 use tokio::sync::watch;
 
+pub(crate) use self::admission::QUEUED_PER_HEIGHT;
 #[cfg(feature = "test-support")]
 pub use self::flooder::Flooder;
 use self::{admission::Admission, rates::Rates};
-pub(crate) use self::{admission::QUEUED_PER_HEIGHT, roster::advertised_name};
 pub use self::{
     admission::{Decision, Envelope, Progress, Rejection},
     bans::Bans,
@@ -81,9 +81,9 @@ impl Network {
         verifier: EngineVerifier,
         registry: &SharedRegistry,
     ) -> Result<NetworkRef<Ctx>, SpawnErr> {
-        let (rates, legacy) = (Rates { block_time: engine.block_time }, verifier.legacy.clone());
+        let rates = Rates { block_time: engine.block_time };
         let admission = Box::new(Admission::new(verifier, rates));
-        let policy = Policy { admission, progress, legacy, rates, metrics: engine.metrics.clone() };
+        let policy = Policy { admission, progress, rates, metrics: engine.metrics.clone() };
         let handle = platform.start_transport(engine, identity, peers, policy, registry);
         let handle = handle.map_err(SpawnErr::StartupFailed)?;
         let network = Self(library::Network::new(Codec, tracing::Span::current()));

@@ -187,7 +187,7 @@ impl Listed {
         mut found: Vec<SocketAddr>,
         swarm: &mut Swarm,
     ) -> Result<(), String> {
-        // A host name resolves to IPv4 only, as in v0.1.0.
+        // Nodes usually listen only on IPv4, so the IPv6 addresses of a host name are skipped.
         found.retain(|address| address.is_ipv4() || self.host.contains(':'));
         found.sort_unstable();
         let place =

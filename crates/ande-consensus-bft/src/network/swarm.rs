@@ -1,4 +1,4 @@
-//! What a connection consists of: TCP, Noise, Yamux, the list of who may connect, and the library's protocols.
+//! Builds the libp2p swarm: TCP, Noise, Yamux, the allowlist of peers, and Malachite's protocols.
 
 use std::net::SocketAddr;
 
@@ -17,22 +17,24 @@ use malachitebft_network::{
     behaviour::{self as library, NetworkEvent},
 };
 
-use super::{gossip::gossip, metered::MeteredGossip, rates::Rates, slots::Slots};
+use super::{
+    gossip::gossip, handshakes::advertised_name, metered::MeteredGossip, rates::Rates, slots::Slots,
+};
 
 pub(super) type Swarm = libp2p::Swarm<Behaviour>;
 
 #[derive(NetworkBehaviour)]
 #[behaviour(to_swarm = "NetworkEvent")]
 pub(super) struct Behaviour {
-    /// Comes first, so that no protocol learns of a connection that it refuses.
+    /// Comes first, so that no protocol learns of a connection that it rejects.
     pub listed: allow_block_list::Behaviour<AllowedPeers>,
     pub slots: Slots,
-    /// All but gossip.
+    /// All protocols except gossip.
     pub protocols: library::Behaviour,
     pub gossip: MeteredGossip,
 }
 
-/// A swarm that listens, and lets nobody in yet.
+/// Creates a listening swarm whose allowlist is empty.
 pub(super) fn listen(
     config: &Config,
     rates: Rates,
@@ -40,8 +42,11 @@ pub(super) fn listen(
     registry: &mut Registry,
 ) -> Result<Swarm, BoxError> {
     let without_gossip = Config { pubsub_protocol: PubSubProtocol::Broadcast, ..config.clone() };
-    let mut protocols = library::Behaviour::new_with_metrics(&without_gossip, identity, registry)?;
-    // Malachite's limits do not tell members from strangers, so `Slots` replaces them.
+    let advertised =
+        NetworkIdentity { moniker: advertised_name(&identity.moniker), ..identity.clone() };
+    let mut protocols =
+        library::Behaviour::new_with_metrics(&without_gossip, &advertised, registry)?;
+    // Malachite's limits do not tell members from other peers, so `Slots` replaces them.
     *protocols.connection_limits.limits_mut() = Default::default();
     let gossip = MeteredGossip::new(gossip(config, &identity.keypair, registry)?, rates);
     let proof = identity.validator.as_ref().and_then(|validator| validator.proof_bytes.clone());

@@ -30,14 +30,15 @@ use tracing::{Instrument as _, debug, error, warn};
 use super::{
     admission::{Envelope, Rejection},
     forwarding::{HeldParts, Received},
+    handshakes::Handshakes,
     inbound::{Inbound, Policy},
-    peer_metrics::{METRICS_PREFIX, PeerMetrics},
     peers::{Due, Peers},
-    roster::parse_agent,
     status_pace::StatusPace,
     swarm::{self, Swarm},
 };
 
+/// Prefix of the network's metrics.
+const METRICS_PREFIX: &str = "malachitebft_network";
 /// Capacity of the command and event channels between the task and the actor.
 const QUEUE: usize = 32;
 /// Unanswered sync requests of all peers outside the validator set. Malachite queues 96 in total.
@@ -59,7 +60,7 @@ pub(super) fn start(
     let mut traffic = Traffic {
         peers: Peers::new(peers, endpoints, &mut swarm),
         swarm,
-        peer_metrics: PeerMetrics::new(&config, identity, registry),
+        handshakes: Handshakes::default(),
         config,
         metrics: registry.with_prefix(METRICS_PREFIX, Metrics::new),
         answers: HashMap::new(),
@@ -78,7 +79,7 @@ pub(super) struct Traffic {
     config: Config,
     pub peers: Peers,
     metrics: Metrics,
-    peer_metrics: PeerMetrics,
+    handshakes: Handshakes,
     /// The response channel of each sync request, and whether a validator sent the request.
     answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
     pub held: HeldParts,
@@ -109,8 +110,10 @@ impl Traffic {
                 Some(part) = self.held.due() => part.forward(&mut self.swarm.behaviour_mut().gossip),
                 due = self.peers.due() => {
                     if matches!(due, Due::Tick) {
-                        let gossip = &self.swarm.behaviour().gossip;
-                        self.peer_metrics.show(gossip, &self.config.channel_names, &self.peers.roster);
+                        for peer in self.handshakes.due(Instant::now()) {
+                            // This fails if the peer has already disconnected.
+                            let _ = self.swarm.disconnect_peer_id(peer);
+                        }
                         self.apply_roster();
                         self.ask_for_statuses_if_due();
                     }
@@ -154,8 +157,7 @@ impl Traffic {
                 let key = Address::try_from(&key[..]).map(|key| (peer_id.to_libp2p(), key));
                 self.peers.roster.proven.extend(key);
             }
-            CtrlMsg::UpdateValidatorSet(validators) => self.peer_metrics.validators = validators,
-            // ANDE never queries the state of Malachite's network loop or changes its peer list.
+            // The other commands concern only the state and the peer list of Malachite's own loop.
             _ => {}
         }
     }
@@ -171,7 +173,6 @@ impl Traffic {
 
     fn on_swarm(&mut self, event: SwarmEvent<NetworkEvent>) -> Option<Event> {
         self.metrics.record(&event);
-        self.peer_metrics.note(&event);
         match event {
             SwarmEvent::Behaviour(event) => return self.on_protocol(event),
             SwarmEvent::NewListenAddr { address, .. } => return Some(Event::Listening(address)),
@@ -195,6 +196,7 @@ impl Traffic {
                     self.peers.key_proofs.forget(&peer_id);
                     self.peers.redials.on_disconnect(&peer_id);
                     self.peers.roster.on_disconnect(&peer_id);
+                    self.handshakes.on_disconnect(&peer_id);
                     if self.swarm.behaviour_mut().gossip.take_flooder(&peer_id) {
                         self.ban(peer_id, Rejection::Rate);
                     }
@@ -258,13 +260,20 @@ impl Traffic {
             self.disconnect(peer, "it belongs to another chain");
             return None;
         }
-        let (name, is_legacy) = parse_agent(&info.agent_version);
-        if !(self.swarm.is_connected(&peer) && self.peer_metrics.identify(peer, name)) {
+        if !self.swarm.is_connected(&peer) {
             return None;
         }
-        self.peers.roster.legacy.extend(is_legacy.then_some(peer));
-        self.apply_roster();
-        Some(Event::PeerConnected(engine_id(&peer)))
+        match self.handshakes.on_identify(peer, &info.agent_version, Instant::now()) {
+            Ok(true) => {
+                self.apply_roster();
+                Some(Event::PeerConnected(engine_id(&peer)))
+            }
+            Ok(false) => None,
+            Err(reason) => {
+                warn!(address = self.peers.address(&peer), %reason, "rejecting a peer");
+                None
+            }
+        }
     }
 
     fn on_gossip(&mut self, event: gossipsub::Event) -> Option<Event> {
@@ -292,6 +301,9 @@ impl Traffic {
         use libp2p_scatter::Event::{Received, Subscribed, Unsubscribed};
         let (Subscribed(peer, topic) | Unsubscribed(peer, topic) | Received(peer, topic, _)) =
             event;
+        if self.handshakes.is_rejected(&peer) {
+            return None;
+        }
         let channel = Channel::Sync;
         if topic != channel.to_broadcast_topic(&self.config.channel_names) {
             // The protocol keeps every topic that a peer names.

@@ -9,7 +9,7 @@ use ande_primitives::{Height, Round};
 
 use super::{Service, delays::call_interval, shared::Shared, state::Report};
 use crate::{
-    signing::{Format, UNSIGNED},
+    signing::UNSIGNED,
     wire::{Pass, ProposalPart, StreamKey, Wake},
 };
 
@@ -24,23 +24,23 @@ impl Service {
         let mut active = self.state.active_height.subscribe();
         let (shared, nonce) = (self.shared.clone(), self.next_nonce());
         let [least, most] = CALL_DELAY_RANGE;
-        let patience = (shared.config.block_time / 10).clamp(least, most);
+        let delay = (shared.config.block_time / 10).clamp(least, most);
         self.spawn(async move {
             let heard = active.wait_for(|active| *active >= height);
-            if tokio::time::timeout(patience, heard).await.is_err() {
+            if tokio::time::timeout(delay, heard).await.is_err() {
                 announce(&shared, height, nonce, 0).await;
             }
         });
     }
 
-    /// Sends a wake call if the proposer is still silent after `patience`, even if other validators
+    /// Sends a wake call if the proposer is still silent after `delay`, even if other validators
     /// are active. A Byzantine validator may have woken this node but not the proposer, whose round
     /// would then expire while the proposer is idle.
-    pub(super) fn call_if_unheard(&mut self, height: Height, patience: Duration) {
+    pub(super) fn call_if_unheard(&mut self, height: Height, delay: Duration) {
         if self.state.called_for.replace(height) != Some(height) {
             let report = self.report.clone();
             self.spawn(async move {
-                tokio::time::sleep(patience).await;
+                tokio::time::sleep(delay).await;
                 let _ = report.send(Report::Unheard(height));
             });
         }
@@ -58,18 +58,16 @@ impl Service {
 /// Publishes a wake call for `height`, or a pass if `handed_over` is above zero.
 pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed_over: u32) {
     let key = StreamKey { height, round: CALL_ROUND, nonce };
-    let legacy = shared.verifier.legacy.any().then_some(Format::Legacy);
-    for format in std::iter::once(Format::Current).chain(legacy) {
-        let part = if handed_over == 0 {
-            let wake = Wake { height, signature: UNSIGNED };
-            let signature = shared.signer.sign_part(&wake, format).await;
-            signature.map(|signature| ProposalPart::Wake(Wake { signature, ..wake }))
-        } else {
-            let pass = Pass { height, rounds: handed_over, signature: UNSIGNED };
-            let signature = shared.signer.sign_part(&pass, format).await;
-            signature.map(|signature| ProposalPart::Pass(Pass { signature, ..pass }))
-        };
-        let Some(part) = part else { return };
+    let part = if handed_over == 0 {
+        let wake = Wake { height, signature: UNSIGNED };
+        let signature = shared.signer.sign_part(&wake).await;
+        signature.map(|signature| ProposalPart::Wake(Wake { signature, ..wake }))
+    } else {
+        let pass = Pass { height, rounds: handed_over, signature: UNSIGNED };
+        let signature = shared.signer.sign_part(&pass).await;
+        signature.map(|signature| ProposalPart::Pass(Pass { signature, ..pass }))
+    };
+    if let Some(part) = part {
         shared.publish(key, part);
     }
 }

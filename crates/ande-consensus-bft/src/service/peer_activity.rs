@@ -65,12 +65,12 @@ impl Service {
         match part {
             ProposalPart::Share(share) => self.on_share(share, Way::Published),
             ProposalPart::Wake(wake) => {
-                if let Ok(member) = self.shared.verifier.part_signer(wake) {
+                if let Some(member) = self.shared.verifier.part_signer(wake) {
                     self.on_activity(wake.height, member);
                 }
             }
             ProposalPart::Pass(pass) => {
-                if let Ok(member) = self.shared.verifier.part_signer(pass)
+                if let Some(member) = self.shared.verifier.part_signer(pass)
                     && self.is_news(pass.height)
                 {
                     self.state.proposers.on_pass(pass, member);

@@ -354,7 +354,10 @@ impl Service {
 /// Recovers the signer of an assembled stream and decodes its block.
 fn open(shared: &Shared, assembled: Assembled) -> Result<StreamedBlock, String> {
     let Assembled { init, block } = assembled;
-    let streamer = shared.verifier.part_signer(&init).map_err(|error| error.to_string())?;
+    let streamer = shared
+        .verifier
+        .part_signer(&init)
+        .ok_or("no member of the validator set has signed it in this era")?;
     let set = shared
         .height_sets
         .get(init.height)

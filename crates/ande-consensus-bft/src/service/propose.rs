@@ -23,7 +23,7 @@ use super::{
 use crate::{
     context::Ctx,
     shares::Coding,
-    signing::{Format, UNSIGNED},
+    signing::UNSIGNED,
     wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
 };
 
@@ -240,9 +240,7 @@ async fn stream(shared: &Shared, plan: StreamPlan, block_hash: B256, bytes: Byte
     let StreamPlan { height, round, pol_round, proposer, nonce } = plan;
     let mut init =
         Init { height, round, pol_round, proposer, block_hash, length, signature: UNSIGNED };
-    // A stream header holds only one signature, and every version accepts the legacy format here.
-    let format = if shared.verifier.legacy.any() { Format::Legacy } else { Format::Current };
-    let Some(signature) = shared.signer.sign_part(&init, format).await else {
+    let Some(signature) = shared.signer.sign_part(&init).await else {
         return;
     };
     init.signature = signature;

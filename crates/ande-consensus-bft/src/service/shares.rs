@@ -35,9 +35,7 @@ impl Service {
         let Some(links) = &self.shared.links else { return Vec::new() };
         let connected = self.shared.view.borrow().peers.clone();
         let takes_shares = |peer: &&PeerAddress| {
-            connected.contains(&peer.node_id)
-                && links.takes_shares(peer.node_id)
-                && !self.shared.verifier.legacy.contains(peer.signer)
+            connected.contains(&peer.node_id) && links.takes_shares(peer.node_id)
         };
         let peers = self.peers.borrow();
         let relays: Vec<_> =

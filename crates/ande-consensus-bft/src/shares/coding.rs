@@ -10,7 +10,7 @@ use reed_solomon_simd::{Error, ReedSolomonDecoder, ReedSolomonEncoder};
 use tokio::task::JoinHandle;
 
 use super::{Manifest, Share, digest, plan::Plan, share_bytes};
-use crate::signing::{EngineSigner, Format, UNSIGNED};
+use crate::signing::{EngineSigner, UNSIGNED};
 
 /// Shares are made and joined in so many stripes. Cores take one each, and that of a full block stays in their cache.
 const STRIPES: usize = 4;
@@ -74,7 +74,7 @@ impl Unsigned {
     /// The shares in order; none when the signer refuses.
     pub(super) async fn sign(self, signer: &EngineSigner) -> Option<Vec<Share>> {
         let Self { mut manifest, shares, proofs } = self;
-        manifest.signature = signer.sign_part(&manifest, Format::Current).await?;
+        manifest.signature = signer.sign_part(&manifest).await?;
         let share =
             |(index, (bytes, proof))| Share { manifest: manifest.clone(), index, proof, bytes };
         Some(shares.into_iter().zip(proofs).enumerate().map(share).collect())

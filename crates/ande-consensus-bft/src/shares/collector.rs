@@ -89,7 +89,7 @@ impl Collector {
     ) -> Result<(), ShareError> {
         if self.manifest.is_none()
             && manifest.height == self.start.height
-            && verifier.part_signer(manifest) == Ok(self.start.proposer(Round(0)))
+            && verifier.part_signer(manifest) == Some(self.start.proposer(Round(0)))
         {
             self.manifest = Some(manifest.clone());
         }

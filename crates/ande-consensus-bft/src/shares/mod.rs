@@ -30,7 +30,7 @@ const MAX_SHARES: usize = 1 << 10;
 /// Sends shares directly to single nodes, which the consensus network cannot do.
 #[async_trait]
 pub trait ShareLinks: Send + Sync + 'static {
-    /// Whether a node has announced that it accepts shares. v0.1.0 does not.
+    /// Whether a node has announced that it accepts shares.
     fn takes_shares(&self, node: NodeId) -> bool;
 
     /// Sends a share to a node's engine. Returns false unless the node confirms receipt.
@@ -54,7 +54,7 @@ pub(crate) struct Manifest {
 }
 
 impl SignedPart for Manifest {
-    const TAG: &str = "proposal-shares";
+    const TAG: &str = "proposal-shares/2";
 
     fn height(&self) -> Height {
         self.height

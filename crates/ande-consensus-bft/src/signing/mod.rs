@@ -14,7 +14,7 @@ use malachitebft_core_types::{Round, VoteType};
 
 pub(crate) use earlier_votes::EarlierVotes;
 pub(crate) use logged::LoggedSigner;
-pub(crate) use parts::{Format, LegacySigners, PartSignatureError, SignedPart, UNSIGNED};
+pub(crate) use parts::{SignedPart, UNSIGNED};
 pub(crate) use replay_filter::ReplayFilter;
 pub(crate) use signer::EngineSigner;
 pub(crate) use verifier::EngineVerifier;

@@ -15,8 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tracing::{error, warn};
 
 use super::{
-    EarlierVotes, Format, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal,
-    chain_vote,
+    EarlierVotes, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal, chain_vote,
 };
 use crate::{
     context::{Address, BlockHash, Ctx, Proposal, Vote},
@@ -105,14 +104,9 @@ impl EngineSigner {
 
     /// Signs a part, ignoring the signature that the part carries. Returns none if signing fails or
     /// the validator set of the part's height is unknown.
-    pub(crate) async fn sign_part(
-        &self,
-        part: &impl SignedPart,
-        format: Format,
-    ) -> Option<Signature> {
+    pub(crate) async fn sign_part<P: SignedPart>(&self, part: &P) -> Option<Signature> {
         let era = self.height_sets.get(part.height())?.era;
-        let (tag, message) = format.preimage(part, era);
-        self.sign_engine(&tag, &message).await
+        self.sign_engine(P::TAG, &part.preimage(era)).await
     }
 
     /// Signs the proposal of a new block, which reserves the round's slot before the block is sent

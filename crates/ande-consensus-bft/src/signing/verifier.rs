@@ -1,4 +1,4 @@
-//! Checks what other validators signed.
+//! Verifies the signatures of other validators.
 
 use std::sync::Arc;
 
@@ -14,8 +14,7 @@ use malachitebft_signing::{Error, VerificationResult, Verifier};
 use parking_lot::Mutex;
 
 use super::{
-    EarlierVotes, Format, LegacySigners, PEER_TAG, PROPOSAL_TAG, PartSignatureError, SignedPart,
-    binding_message, chain_proposal, chain_vote,
+    EarlierVotes, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal, chain_vote,
 };
 use crate::{
     context::{Address, Ctx, Proposal, Vote},
@@ -33,7 +32,6 @@ const CACHED_SIGNERS: usize = 16 * MAX_COMMITTEE;
 pub(crate) struct EngineVerifier {
     domain: Domain,
     height_sets: HeightSets,
-    pub legacy: LegacySigners,
     earlier: EarlierVotes,
     seen: SeenVotes,
     platform: Arc<dyn Platform>,
@@ -48,7 +46,6 @@ impl EngineVerifier {
         Self {
             domain,
             height_sets,
-            legacy: LegacySigners::default(),
             earlier: EarlierVotes::default(),
             seen: SeenVotes::default(),
             platform: Arc::new(System),
@@ -86,25 +83,11 @@ impl EngineVerifier {
         true
     }
 
-    /// The member of the validator set that signed a part.
-    pub(crate) fn part_signer<P: SignedPart>(
-        &self,
-        part: &P,
-    ) -> Result<ChainAddress, PartSignatureError> {
-        let set = self.height_sets.get(part.height()).ok_or(PartSignatureError::Invalid)?;
-        let member = |format: Format| {
-            let (tag, message) = format.preimage(part, set.era);
-            self.recover(self.domain.engine_digest(&tag, &message), part.signature())
-                .filter(|signer| set.committee.get(*signer).is_some())
-        };
-        if let Some(signer) = member(Format::Current) {
-            return Ok(signer);
-        }
-        match member(Format::Legacy) {
-            Some(signer) if P::IS_SAFE_TO_REPLAY || self.legacy.contains(signer) => Ok(signer),
-            Some(_) => Err(PartSignatureError::WithoutEra),
-            None => Err(PartSignatureError::Invalid),
-        }
+    /// The member of the validator set that has signed a part in the era of the part's height.
+    pub(crate) fn part_signer<P: SignedPart>(&self, part: &P) -> Option<ChainAddress> {
+        let set = self.height_sets.get(part.height())?;
+        let digest = self.domain.engine_digest(P::TAG, &part.preimage(set.era));
+        self.recover(digest, part.signature()).filter(|signer| set.committee.get(*signer).is_some())
     }
 
     fn is_by(&self, digest: B256, signature: &Signature, signer: ChainAddress) -> bool {

@@ -35,8 +35,8 @@ enum Relay {
     /// Says that it has them, and passes none on.
     Withholds,
     Unreachable,
-    /// Runs v0.1.0.
-    Old,
+    /// Has not announced that it accepts shares.
+    Unannounced,
 }
 
 #[derive(Default)]
@@ -51,7 +51,7 @@ struct Links(NodeId, Arc<Network>);
 #[async_trait]
 impl ShareLinks for Links {
     fn takes_shares(&self, node: NodeId) -> bool {
-        self.1.relays.lock()[&node] != Relay::Old
+        self.1.relays.lock()[&node] != Relay::Unannounced
     }
 
     async fn hand_over(&self, node: NodeId, share: Bytes) -> bool {
@@ -66,7 +66,7 @@ impl ShareLinks for Links {
                 network.inboxes.lock()[&node].try_send((*me, share)).is_ok()
             }
             Relay::Withholds => true,
-            Relay::Unreachable | Relay::Old => false,
+            Relay::Unreachable | Relay::Unannounced => false,
         }
     }
 }
@@ -123,7 +123,7 @@ async fn is_certified_at_once(cluster: &Cluster, height: u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_its_shares() {
-    use Relay::{Honest, Old, Slow, Unreachable, Withholds};
+    use Relay::{Honest, Slow, Unannounced, Unreachable, Withholds};
 
     let (mut cluster, network) = cluster(1_000).await;
     let last = || cluster.chain(0).all().pop().unwrap();
@@ -133,8 +133,8 @@ async fn large_blocks_reach_all_in_the_first_round_whatever_a_third_does_with_it
         (vec![Withholds, Withholds, Unreachable], 1.5),
         (vec![Slow; 6], 1.5),
         // The other six are a quorum. Five of them get the shares, of which three give the block.
-        (vec![Old], 1.65),
-        (vec![Old; 3], 0.0),
+        (vec![Unannounced], 1.65),
+        (vec![Unannounced; 3], 0.0),
     ];
     for (case, (faults, handed_over)) in cases.into_iter().enumerate() {
         let proposer = cluster.index_of(last().block.header.proposer);

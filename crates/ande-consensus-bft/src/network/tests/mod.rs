@@ -1,21 +1,18 @@
-//! Our connections beside those of the library's own loop, which v0.1.0 has.
+//! The transport, over real sockets.
 
 mod admission;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
     net::SocketAddr,
     time::{Duration, Instant},
 };
 
+use ande_peer::PROTOCOL_VERSION;
 use ande_primitives::NodeKey;
 use ande_telemetry::RejectionLabels;
 use bytes::Bytes;
-use futures::StreamExt as _;
-use libp2p::{gossipsub, swarm::SwarmEvent};
 use malachitebft_network::{
     Channel, Config, Event, PeerIdExt as _,
-    behaviour::{Behaviour, NetworkEvent::GossipSub},
     handle::{CtrlHandle, RecvHandle},
 };
 use malachitebft_sync::RawMessage;
@@ -23,6 +20,7 @@ use malachitebft_sync::RawMessage;
 use super::{
     admission::{Admit, Decision, Envelope, Rejection},
     forwarding::LARGE,
+    handshakes::advertised_name,
     roster::Roster,
     *,
 };
@@ -31,8 +29,8 @@ use crate::{
     test_support::key,
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
-/// These have a mesh.
+const TIMEOUT: Duration = Duration::from_secs(60);
+/// A block time at which gossip uses a mesh.
 const FAST_BLOCKS: Duration = Duration::from_millis(200);
 const DATA: Bytes = Bytes::from_static(b"data");
 const FORGED: Bytes = Bytes::from_static(b"forged");
@@ -81,25 +79,9 @@ impl Node {
         Rates { block_time: self.0.block_time }
     }
 
-    /// Its metrics have its port for a name.
+    /// The node's port tells its metrics apart from those of other nodes.
     fn registry(&self) -> SharedRegistry {
         SharedRegistry::global().with_moniker(self.0.listen.port().to_string())
-    }
-
-    /// Its series of the network's own metrics, with the names of their labels, and their values.
-    fn metrics(&self) -> BTreeMap<String, String> {
-        let (text, own) =
-            (crate::export_metrics(), format!("moniker=\"{}\"", self.0.listen.port()));
-        let is_of_loop = |line: &&str| {
-            let mut of_protocols = ["libp2p", "gossipsub", "broadcast"].iter();
-            line.contains(&own) && !of_protocols.any(|it| line.contains(&format!("network_{it}")))
-        };
-        let series = |line: &str| {
-            let (series, value) = line.rsplit_once(' ').unwrap();
-            let names = series.split(['{', ',']).map(|part| part.split('=').next().unwrap());
-            (Vec::from_iter(names.collect::<BTreeSet<_>>()).join(" "), value.to_owned())
-        };
-        text.lines().filter(is_of_loop).map(series).collect()
     }
 
     fn at(&self, address: impl ToString) -> PeerAddress {
@@ -116,7 +98,6 @@ impl Node {
         let policy = Policy {
             admission: Box::new(Lenient),
             progress: watch::channel(None).1,
-            legacy: Default::default(),
             rates: self.rates(),
             metrics: self.0.metrics.clone(),
         };
@@ -141,13 +122,15 @@ impl Node {
         (self.start(&listed).split(), others)
     }
 
-    /// On the library's loop, which takes `other` to be at `address`.
-    async fn start_old(&self, other: &Self, address: SocketAddr) -> Handle {
+    /// Starts Malachite's own network loop, which advertises the name `moniker` and dials `other`.
+    async fn start_malachite(&self, moniker: String, other: &Self) -> Handle {
+        let address = other.0.listen;
         let other = peer_id(other.0.node_key.id()).unwrap().to_libp2p();
         let persistent_peers = vec![swarm::multiaddr(address).with_p2p(other).unwrap()];
         let mut config = Config { persistent_peers, ..config::config(&self.0) };
         config.discovery.persistent_peers_only = true;
-        malachitebft_network::spawn(self.identity(), config, self.registry()).await.unwrap()
+        let identity = NetworkIdentity { moniker, ..self.identity() };
+        malachitebft_network::spawn(identity, config, self.registry()).await.unwrap()
     }
 }
 
@@ -174,7 +157,7 @@ async fn next<T>(events: &mut RecvHandle, mut pick: impl FnMut(Event) -> Option<
             }
         }
     };
-    tokio::time::timeout(PATIENCE, first).await.unwrap()
+    tokio::time::timeout(TIMEOUT, first).await.unwrap()
 }
 
 /// Whether the next news of a peer is that it has come.
@@ -255,88 +238,39 @@ async fn talk(from: &mut Running, to: &mut Running) {
 }
 
 #[tokio::test]
-async fn v0_1_0_peers_interoperate_whichever_side_dials() {
-    for is_dialled in [true, false] {
-        let (new, old) = (Node::new(1), Node::new(2));
-        let (to_new, to_old) = match is_dialled {
-            true => (new.0.listen, unused()),
-            false => (unused(), old.0.listen),
-        };
-        let peers = watch::Sender::new(vec![old.at(format!("localhost:{}", to_old.port()))]);
-        let mut ours = new.start(&peers).split();
-        let mut theirs = old.start_old(&new, to_new).await.split();
-        meet(&mut ours.0).await;
-        meet(&mut theirs.0).await;
-        talk(&mut ours, &mut theirs).await;
-        talk(&mut theirs, &mut ours).await;
-
-        // Of two that are connected only the history differs, and who has dialled whom.
-        let is_alike = || {
-            let [mut ours, mut theirs] = [new.metrics(), old.metrics()];
-            let has_all = ours.keys().eq(theirs.keys());
-            for metrics in [&mut ours, &mut theirs] {
-                metrics.retain(|series, _| !series.contains("bound") && !series.contains("total"));
-            }
-            (
-                has_all && ours == theirs && ours.keys().any(|it| it.contains("mesh_membership")),
-                ours,
-                theirs,
-            )
-        };
-        let deadline = Instant::now() + PATIENCE;
-        while let (false, ours, theirs) = is_alike() {
-            assert!(Instant::now() < deadline, "{ours:#?} {theirs:#?}");
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    }
+async fn a_peer_is_dialled_by_its_host_name_and_both_sides_talk() {
+    let (dialer, listener) = (Node::new(1), Node::new(2));
+    let by_name = listener.at(format!("localhost:{}", listener.0.listen.port()));
+    let mut theirs = listener.start(&watch::Sender::new(vec![dialer.at(unused())])).split();
+    let mut ours = dialer.start(&watch::Sender::new(vec![by_name])).split();
+    meet(&mut ours.0).await;
+    meet(&mut theirs.0).await;
+    talk(&mut ours, &mut theirs).await;
+    talk(&mut theirs, &mut ours).await;
 }
 
-/// With other ids it would ask for every message again, and wait for it for ever.
 #[tokio::test]
-async fn a_message_has_the_id_that_v0_1_0_gives_it() {
-    let nodes = [Node::new(1), Node::new(2)];
-    let (configs, mut registry) =
-        (nodes.each_ref().map(|it| config::config(&it.0)), Default::default());
-    let [mut new, mut old] = [0, 1].map(|at| {
-        swarm::listen(&configs[at], nodes[at].rates(), &nodes[at].identity(), &mut registry)
-            .unwrap()
-    });
-    let mut library =
-        Behaviour::new_with_metrics(&configs[1], &nodes[1].identity(), &mut registry).unwrap();
-    std::mem::swap(&mut *old.behaviour_mut().gossip, library.gossipsub.as_mut().unwrap());
-    new.behaviour_mut().listed.allow_peer(*old.local_peer_id());
-    old.behaviour_mut().listed.allow_peer(*new.local_peer_id());
-    old.dial(configs[0].listen_addr.clone()).unwrap();
-    let mut sent = Vec::new();
-    let heard = async {
-        loop {
-            let event = tokio::select! {
-                event = old.select_next_some() => event,
-                event = new.select_next_some() => event,
-            };
-            match event {
-                SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Subscribed {
-                    topic, ..
-                })) => {
-                    sent.extend(old.behaviour_mut().gossip.publish(topic, DATA));
-                }
-                SwarmEvent::Behaviour(GossipSub(gossipsub::Event::Message {
-                    message_id, ..
-                })) => {
-                    return message_id;
-                }
-                _ => {}
-            }
-        }
-    };
-    let heard = tokio::time::timeout(PATIENCE, heard).await.unwrap();
-    assert!(sent.contains(&heard));
+async fn a_peer_with_another_protocol_version_is_disconnected_until_it_is_upgraded() {
+    for moniker in ["node,wire=2".to_owned(), format!("node,protocol={}", PROTOCOL_VERSION + 1)] {
+        let (node, other) = (Node::new(1), Node::new(2));
+        let listed = watch::Sender::new(vec![other.at(unused())]);
+        let (mut events, _orders) = node.start(&listed).split();
+        let (mut seen, theirs) = other.start_malachite(moniker, &node).await.split();
+        // The peer receives this node's identify message, so it can report the mismatch too.
+        assert!(comes(&mut seen).await);
+        assert!(!comes(&mut events).await, "the peer never counts as connected");
+        drop(seen);
+        let _ = theirs.wait_shutdown().await;
+
+        let _upgraded = Node::new(2).start(&watch::Sender::new(vec![node.at(node.0.listen)]));
+        next(&mut events, |event| matches!(event, Event::PeerConnected(_)).then_some(())).await;
+    }
 }
 
 #[tokio::test]
 async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
     use Channel::{Liveness, ProposalParts};
-    for delay in [Duration::from_secs(1), 2 * PATIENCE] {
+    for delay in [Duration::from_secs(1), 2 * TIMEOUT] {
         let ((_first, from), (mut to, _last)) = line(&[1, 2, 3].map(Node::new), delay);
         let mut time_of = async |channel, bytes| {
             let (start, sent) = (Instant::now(), Bytes::from(vec![0; bytes]));
@@ -354,7 +288,7 @@ async fn messages_get_around_a_missing_link_and_only_large_parts_wait() {
         };
         time_of(ProposalParts, LARGE - 1).await;
         time_of(Liveness, LARGE).await;
-        if delay < PATIENCE {
+        if delay < TIMEOUT {
             assert!(time_of(ProposalParts, LARGE).await >= delay);
         }
     }
@@ -467,7 +401,7 @@ async fn a_node_on_a_public_network_dials_no_private_address() {
 
     node.0.endpoints.adapt(Some(&"http://127.0.0.1".parse().unwrap()), &[]).await;
     let private = tokio::net::TcpListener::from_std(private).unwrap();
-    let dialled = tokio::time::timeout(PATIENCE, private.accept()).await;
+    let dialled = tokio::time::timeout(TIMEOUT, private.accept()).await;
     dialled.expect("a node on a private network dials").unwrap();
 }
 
@@ -476,7 +410,8 @@ async fn only_listed_peers_get_past_the_handshake() {
     let (node, stranger) = (Node::new(1), Node::new(2));
     let peers = watch::Sender::new(Vec::new());
     let (mut events, _orders) = node.start(&peers).split();
-    let (mut seen, _theirs) = stranger.start_old(&node, node.0.listen).await.split();
+    let (mut seen, _theirs) =
+        stranger.start_malachite(advertised_name("node"), &node).await.split();
     let first = next(&mut seen, |event| (!matches!(event, Event::Listening(_))).then_some(event));
     assert!(matches!(first.await, Event::PeerDisconnected(_)));
 
