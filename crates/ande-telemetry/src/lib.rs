@@ -17,16 +17,13 @@
 //! standard error, suppresses repeated warnings from the targets in [`LogConfig::repetitive`], and
 //! never enables the HTTP transport's debug output, which contains credentials.
 //!
-//! A log target is a module path, so moving a module changes its target. Filters that name a path
-//! of v0.2.0 keep working. When you move a module that logs, add it to the table in
-//! `renamed_targets.rs`.
+//! A log target is a module path, so moving a module changes its target.
 
 mod error;
 mod export;
 mod handles;
 mod labels;
 mod logging;
-mod renamed_targets;
 mod repeats;
 mod table;
 

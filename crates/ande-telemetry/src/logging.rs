@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tracing_subscriber::{EnvFilter, fmt, layer::SubscriberExt as _, util::SubscriberInitExt as _};
 
-use crate::{TelemetryError, renamed_targets::with_renamed_targets, repeats::Repeats};
+use crate::{TelemetryError, repeats::Repeats};
 
 /// Appended to every filter. Below `info`, this crate logs whole URLs, including keys and
 /// passwords.
@@ -70,9 +70,9 @@ pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
 }
 
 fn parse_filter(filter: &str) -> Result<EnvFilter, TelemetryError> {
-    let expanded = with_renamed_targets(filter);
-    EnvFilter::try_new(format!("{expanded},{WITH_SECRETS}")).map_err(|error| {
-        TelemetryError::Filter { filter: filter.to_owned(), reason: error.to_string() }
+    EnvFilter::try_new(format!("{filter},{WITH_SECRETS}")).map_err(|error| TelemetryError::Filter {
+        filter: filter.to_owned(),
+        reason: error.to_string(),
     })
 }
 
