@@ -57,7 +57,6 @@ pub struct VoteHistory {
     /// keeps its Tendermint lock without the WAL.
     pub keeps_lock: bool,
     /// The era and height up to which votes are [closed](SlashingProtection::close_votes).
-    #[serde(default)]
     pub closed: Option<(Era, Height)>,
 }
 

@@ -177,17 +177,10 @@ impl RemoteSigner {
     async fn accept(&self, domain: &Domain, call: Call) -> Result<Response, SignError> {
         self.check_lease()?;
         let request = Request::new(self.process, self.validator, domain, call);
-        match self.spare_time.request(request).await {
-            // A signer that knows acceptances has no rule that rejects one.
-            Ok(Response::Rejected { .. }) => Err(SignError::Refused {
-                what: "an acceptance".into(),
-                reason: "its remote signer is too old; upgrade ande-signer".into(),
-            }),
-            Ok(response) => Ok(response),
-            Err(error) => {
-                Err(SignError::Unavailable(format!("no connection to the signer: {error}")))
-            }
-        }
+        let response = self.spare_time.request(request).await;
+        response.map_err(|error| {
+            SignError::Unavailable(format!("no connection to the signer: {error}"))
+        })
     }
 
     fn check_lease(&self) -> Result<(), SignError> {

@@ -32,8 +32,8 @@ pub(crate) struct Signed {
 pub(crate) struct VoteRecord {
     pub(crate) slot: HighWater,
     pub(crate) signed: Signed,
-    /// Only a remote signer records this. A node's file omits it, so that v0.2.0 can read the file
-    /// after a rollback.
+    /// Only a remote signer records this. A node's own file omits it, because the node restores
+    /// its lock from the consensus WAL.
     pub(crate) content: Option<VoteContent>,
 }
 

@@ -93,8 +93,8 @@ impl GuardedSigner {
         }
     }
 
-    /// Records the block of each vote too, for [`ConsensusSigner::earlier_votes`]. v0.2.0 cannot
-    /// read such a file.
+    /// Records the block of each vote too, for [`ConsensusSigner::earlier_votes`]. A remote
+    /// signer needs this, because a standby node lacks the consensus WAL that holds the lock.
     #[must_use]
     pub fn recording_whole_votes(self) -> Self {
         Self { records_whole_votes: true, ..self }

@@ -65,8 +65,8 @@ async fn start(
     request
 }
 
-fn unknown_request() -> Response {
-    Response::Rejected { what: "an unknown request".into(), reason: "not in the protocol".into() }
+fn rejection() -> Response {
+    Response::Rejected { what: "a request".into(), reason: "the test has no key".into() }
 }
 
 #[tokio::test]
@@ -81,16 +81,6 @@ async fn the_signer_signs_acceptances_only_for_the_lease_holder() {
 }
 
 #[tokio::test]
-async fn an_older_signer_gives_an_error_that_names_the_upgrade() {
-    let (node, mut signer) = scripted().await;
-    let request = start(&node, false).await;
-    next_call(&mut signer).await;
-    signer.send(&unknown_request()).await.unwrap();
-    let error = request.await.unwrap().unwrap_err().to_string();
-    assert!(error.contains("upgrade ande-signer") && node.is_active(), "{error}");
-}
-
-#[tokio::test]
 async fn votes_overtake_acceptances_which_use_a_tenth_of_the_time() {
     const SIGNING_TIME: Duration = Duration::from_millis(20);
     let (node, mut signer) = scripted().await;
@@ -101,7 +91,7 @@ async fn votes_overtake_acceptances_which_use_a_tenth_of_the_time() {
     for _ in 0..4 {
         calls.push((matches!(next_call(&mut signer).await, Call::Vote(_)), Instant::now()));
         tokio::time::sleep(SIGNING_TIME).await;
-        signer.send(&unknown_request()).await.unwrap();
+        signer.send(&rejection()).await.unwrap();
     }
     assert!(calls.iter().map(|(is_vote, _)| *is_vote).eq([true, true, false, false]), "{calls:?}");
     assert!(calls[3].1 - calls[2].1 >= 10 * SIGNING_TIME);
