@@ -9,13 +9,14 @@ use sqlx::{
 
 use crate::{STORAGE_VERSION, StoreError, meta};
 
-/// The migrations, oldest first. The macro that finds them by itself would build all of SQLite once
-/// more, for the compiler.
+/// The migrations, oldest first. They are listed by hand, because `sqlx::migrate!` would compile
+/// SQLite a second time, for the macro.
 pub(crate) fn schema() -> Migrator {
     let files = [
         ("initial", include_str!("../migrations/0001_initial.sql")),
         ("forced", include_str!("../migrations/0002_forced.sql")),
         ("checkpoints", include_str!("../migrations/0003_checkpoints.sql")),
+        ("drop_outbox", include_str!("../migrations/0004_drop_outbox.sql")),
     ];
     let migration = |(version, (name, sql)): (i64, (&'static str, &'static str))| {
         Migration::new(version, name.into(), MigrationType::Simple, sql.into_sql_str(), false)

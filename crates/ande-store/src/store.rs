@@ -271,9 +271,6 @@ pub(crate) async fn prepare(
 ) -> Result<(), StoreError> {
     check_version(writer, database).await?;
     schema().run(writer).await.map_err(StoreError::Migrate)?;
-    // Earlier releases write this table, and none reads it. Its rows would keep their blocks from being removed.
-    let emptied = sqlx::query("DELETE FROM outbox").execute(writer).await;
-    emptied.map_err(StoreError::sql("empty the unused table `outbox`"))?;
     match meta::load_identity(writer).await? {
         Some(stored) if stored == *identity => Ok(()),
         Some(stored) => Err(StoreError::WrongChain {

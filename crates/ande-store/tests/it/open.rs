@@ -182,7 +182,7 @@ async fn values_of_other_services_cannot_touch_the_stores_own() {
 }
 
 #[tokio::test]
-async fn blocks_in_the_outbox_of_an_earlier_release_can_be_dropped_and_leave_no_bodies() {
+async fn a_filled_outbox_is_dropped_and_no_longer_holds_its_blocks() {
     let dir = tempfile::tempdir().unwrap();
     let store = open(dir.path()).await;
     for commit in &chain(3, 1) {
@@ -190,8 +190,13 @@ async fn blocks_in_the_outbox_of_an_earlier_release_can_be_dropped_and_leave_no_
     }
     store.close().await;
     let mut connection = raw(dir.path()).await;
-    let fill = sqlx::query("INSERT INTO outbox SELECT height, 0, 0 FROM blocks");
-    fill.execute(&mut connection).await.unwrap();
+    for before_migration in [
+        "DELETE FROM _sqlx_migrations WHERE version = 4",
+        "CREATE TABLE outbox (height INTEGER PRIMARY KEY REFERENCES blocks (height)) STRICT",
+        "INSERT INTO outbox SELECT height FROM blocks",
+    ] {
+        sqlx::query(before_migration).execute(&mut connection).await.unwrap();
+    }
     open(dir.path()).await.rewind(Height(1)).await.unwrap();
     let heights = sqlx::query_scalar::<_, i64>("SELECT height FROM bodies");
     assert_eq!(heights.fetch_all(&mut connection).await.unwrap(), [1]);
