@@ -16,8 +16,6 @@ pub(crate) struct ConfigFile {
     #[arg(
         long = "config",
         short = 'c',
-        // Alias for compatibility with older scripts.
-        short_alias = 'p',
         value_name = "FILE",
         env = "ANDE_CONFIG",
         hide_env_values = true

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::{nodes::NodeStatus, output::plain};
 
 /// Describes each setting in which the validators among `nodes` differ, with every value and the
-/// nodes that have it. Older versions publish no settings, and are left out.
+/// nodes that have it.
 pub(crate) fn differences(nodes: &[&NodeStatus]) -> Vec<String> {
     let validators = || nodes.iter().filter(|node| node.node.signer.is_some());
     // Only the first node's keys count, so that an untrusted node cannot add lines.
-    let first = validators().find(|node| !node.settings.is_empty());
+    let first = validators().next();
     let keys = first.into_iter().flat_map(|node| node.settings.keys());
     let difference = |key: &String| {
         let mut names: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -40,11 +40,11 @@ mod tests {
             let settings = json!({ "batcher.interval_ms": interval, "chain.block_time_ms": 2_000 });
             status(id, json!({ "node": { "name": format!("n{id}") }, "settings": settings }))
         };
-        let (old, mut follower) = (status(4, json!({})), node(5, 9));
+        let mut follower = node(5, 9);
         follower.node.signer = None;
-        assert!(differences(&[&old, &node(1, 5), &node(2, 5), &follower]).is_empty());
+        assert!(differences(&[&node(1, 5), &node(2, 5), &follower]).is_empty());
         assert_eq!(
-            differences(&[&old, &node(1, 5), &node(2, 7), &node(3, 5)]),
+            differences(&[&node(1, 5), &node(2, 7), &node(3, 5)]),
             ["batcher.interval_ms is 5 on n1, n3, but 7 on n2"]
         );
     }

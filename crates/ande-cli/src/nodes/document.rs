@@ -1,16 +1,15 @@
-//! The parts of a node's status document that are read here. What else is in it is passed on as it
-//! is.
+//! The fields of a node's status document that commands read.
 
 use std::collections::BTreeMap;
 
-use alloy::primitives::Address;
+use alloy::primitives::{Address, B256};
 use ande_forks::ForkOutlook;
 use ande_l1::LaunchProgress;
 use ande_primitives::{NodeId, QuorumFraction};
 use ande_rpc::{Check, Poster, Problem};
 use serde::Deserialize;
 
-/// A node's status: `ande_status`, `/status`. A public listener leaves out the peers, the
+/// A node's response to `ande_status` or `/status`. A public listener leaves out the peers, the
 /// posting account, the remote signer and the causes of errors.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
@@ -53,8 +52,7 @@ pub(crate) struct NodeName {
 #[serde(default)]
 pub(crate) struct Chain {
     pub(crate) l2_chain_id: u64,
-    /// The first release does not say it.
-    pub(crate) genesis_hash: Option<alloy::primitives::B256>,
+    pub(crate) genesis_hash: B256,
     pub(crate) block_time_ms: u64,
     pub(crate) heartbeat_ms: u64,
     pub(crate) latest: u64,
@@ -65,10 +63,9 @@ pub(crate) struct Chain {
 }
 
 impl Chain {
-    /// Whether both are the same chain, as far as they say.
+    /// Whether both are the same chain.
     pub(crate) fn is(&self, other: &Self) -> bool {
-        let genesis = self.genesis_hash.zip(other.genesis_hash);
-        self.l2_chain_id == other.l2_chain_id && genesis.is_none_or(|(own, other)| own == other)
+        self.l2_chain_id == other.l2_chain_id && self.genesis_hash == other.genesis_hash
     }
 }
 
@@ -105,7 +102,7 @@ pub(crate) struct Consensus {
     pub(crate) peers: u64,
 }
 
-/// Until the next scheduled proposer.
+/// The distance to the next scheduled proposer.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Rotation {
@@ -113,7 +110,7 @@ pub(crate) struct Rotation {
     pub(crate) millis: u64,
 }
 
-/// A member of the committee.
+/// A member of the validator set.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Validator {

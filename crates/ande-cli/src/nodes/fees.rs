@@ -23,7 +23,7 @@ pub(crate) async fn ask_fees(nodes: &[Asked]) -> Result<Fees> {
         response.err().map(|error| format!("{}: {error}", node.url))
     });
     bail!(
-        "no node returns its fees ({}); pass --node with a running node that is newer than v0.2.0",
+        "no node returns its fees ({}); pass --node with a running node",
         errors.collect::<Vec<_>>().join("; ")
     )
 }

@@ -152,17 +152,16 @@ fn a_mistyped_address_gets_nothing() {
 }
 
 #[test]
-fn edits_are_remarked_on_and_kept_and_the_first_release_gets_no_change() {
+fn edits_are_reported_and_kept() {
     let root = tempfile::tempdir().unwrap();
-    let old = crate::doctor::server("", r#"{"result":{"ready":true}}"#);
-    let own = format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap());
+    let [own, other] =
+        [(); 2].map(|()| format!("http://127.0.0.1:{}", ande_test_ports::reserve().unwrap()));
     let dir = root.path().to_str().unwrap();
-    let make = || assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &own, &old]).0);
+    let make =
+        || assert!(ande(&["init", "cluster", "--dir", dir, "--mode", "raft", &own, &other]).0);
     make();
     let file = root.path().join("node-1/node.toml");
     let config = file.to_str().unwrap();
-    let (ok, _, err) = ande(&["cluster", "promote", "--config", config, "--dry-run", &old]);
-    assert!(!ok && err.contains("runs v0.1.0"), "{err}");
 
     assert_eq!(ande(&["config", "check", "--config", config]).2, "");
     let edit = |file: &Path, from: &str, to: &str| {

@@ -1,7 +1,6 @@
 //! Checks, signs and sends a membership change, and waits for it to take effect.
 
 use std::{
-    collections::BTreeSet,
     path::PathBuf,
     time::{Duration, Instant},
 };
@@ -22,15 +21,10 @@ use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde::Serialize;
 
 use super::{
-    members::{REQUEST_TIMEOUT, local_provider, voters},
+    members::{local_provider, voters},
     readiness::require_fit,
 };
-use crate::{
-    config_file::ConfigFile,
-    deployment::signer,
-    nodes::{Asked, Role, ask_all, direct_client},
-    voting_key,
-};
+use crate::{config_file::ConfigFile, deployment::signer, nodes::Role, voting_key};
 
 /// Interval at which the configuration is re-read.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -94,10 +88,6 @@ impl Change {
     ) -> Result<Changed> {
         let (config, last) = self.read().await?;
         let mode = self.mode.unwrap_or(last.mode);
-        let http = direct_client(REQUEST_TIMEOUT)?;
-        let endpoints = last.members.iter().chain(&members).map(|it| it.endpoint.to_string());
-        let asked = ask_all(&http, endpoints.collect::<BTreeSet<_>>()).await;
-        all_read_changes(&asked)?;
         if !self.force {
             ensure!(
                 config.later_contract.is_none(),
@@ -183,17 +173,6 @@ impl Change {
             receipt.wrap_err("timed out waiting for a block that includes the change")??;
         Ok(receipt.transaction_hash)
     }
-}
-
-/// v0.1.0 treats a change as an ordinary transaction. A majority of such nodes would fork off.
-fn all_read_changes(asked: &[Asked]) -> Result<()> {
-    for Asked { url, document, .. } in asked {
-        ensure!(
-            document.as_ref().is_none_or(|status| status.get("forks").is_some()),
-            "{url} runs v0.1.0, which would ignore the change: upgrade all members first"
-        );
-    }
-    Ok(())
 }
 
 impl Changed {

@@ -49,7 +49,7 @@ pub(super) async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<Clust
     );
     let genesis = ande_config::genesis_hash(config)?;
     ensure!(
-        status.chain.genesis_hash.is_none_or(|hash| hash == genesis),
+        status.chain.genesis_hash == genesis,
         "{endpoint} has a different genesis: restart it with this chain's genesis file and an \
          empty data directory"
     );

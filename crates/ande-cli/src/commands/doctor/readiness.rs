@@ -12,9 +12,6 @@ pub(super) fn readiness(status: &NodeStatus, findings: &mut Findings) {
             findings.warning("node-warning", what, remedy);
         }
     }
-    if !status.ready && status.problems.is_empty() {
-        findings.fault("not-ready", "the node is not ready", "read its /readyz response");
-    }
 }
 
 #[cfg(test)]
@@ -44,11 +41,5 @@ mod tests {
             (Severity::Warning, "paused".to_owned()),
         ];
         assert_eq!(found(json!({ "ready": false, "problems": problems })), wanted);
-    }
-
-    #[test]
-    fn a_node_that_is_not_ready_is_a_fault_without_a_reason_too() {
-        assert_eq!(found(json!({})), []);
-        assert!(matches!(&found(json!({ "ready": false }))[..], [(Severity::Fault, _)]));
     }
 }

@@ -18,8 +18,7 @@ pub(super) async fn check_genesis(config: &NodeConfig) -> Result<()> {
     let own = own.map_err(|error| eyre!("the local node does not respond: {error}"))?;
     let genesis = ande_config::genesis_hash(config)?;
     ensure!(
-        own.chain.l2_chain_id == config.chain.l2_chain_id
-            && own.chain.genesis_hash.is_none_or(|hash| hash == genesis),
+        own.chain.l2_chain_id == config.chain.l2_chain_id && own.chain.genesis_hash == genesis,
         "{} names the genesis or chain ID of another chain than the local node runs",
         config.file.display()
     );
