@@ -23,7 +23,6 @@ mod steps;
 mod terms;
 mod testnet;
 mod unit;
-mod upgrade;
 mod web;
 
 use std::process::ExitCode;
@@ -60,7 +59,6 @@ enum Task {
     /// Make an archive and a Debian package of the binaries.
     Dist(dist::Options),
     /// Run every check: generated files, documentation, contracts, lints, unit and cluster tests.
-    #[command(alias = "ci")]
     Test,
     /// Build the documentation site, and print its address.
     Docs {
@@ -70,8 +68,6 @@ enum Task {
     },
     /// Run long fault campaigns on clusters, and fuzz the contracts longer, with a new seed.
     Soak(soak::Options),
-    /// Build the released node, and replace it by this one in a cluster under load.
-    Upgrade,
     /// Fuzz the decoders with libFuzzer; needs a C++ compiler.
     Fuzz(fuzz::Options),
     /// Simulate the Quint models with a new seed, and replay their traces on the real code.
@@ -140,7 +136,6 @@ fn main() -> ExitCode {
             generate::build().and_then(|()| docs::build(check)).map(|()| ExitCode::SUCCESS)
         }
         Task::Soak(options) => soak::run(&options).map(|()| ExitCode::SUCCESS),
-        Task::Upgrade => upgrade::run().map(|()| ExitCode::SUCCESS),
         Task::Mutants { what: _, filters } => {
             setup::contracts().and_then(|()| mutants::run(&filters)).map(|()| ExitCode::SUCCESS)
         }

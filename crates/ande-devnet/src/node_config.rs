@@ -1,6 +1,6 @@
 //! The configuration file of a node.
 
-use std::{fmt::Write as _, path::PathBuf, time::Duration};
+use std::{fmt::Write as _, time::Duration};
 
 use alloy::primitives::Address;
 use ande_config::{Mode, RawConfig};
@@ -77,8 +77,6 @@ pub struct NodeSettings {
     pub log: String,
     /// Additional environment of every node.
     pub env: Vec<(String, String)>,
-    /// Binary to run instead of the `ande-node` beside this one.
-    pub program: Option<PathBuf>,
 }
 
 impl NodeSettings {
@@ -97,7 +95,6 @@ impl NodeSettings {
             portal_dir: None,
             log: RawConfig::default().log.filter,
             env: Vec::new(),
-            program: None,
         }
     }
 

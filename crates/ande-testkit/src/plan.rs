@@ -1,9 +1,6 @@
 //! What cluster a test wants.
 
-use std::{
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{path::Path, time::Duration};
 
 use ande_devnet::{
     ClusterConfig, Deployment, Executor, Fees, Fork, L1_FINAL_AFTER, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
@@ -64,8 +61,6 @@ pub struct Plan {
     pub log: String,
     /// Additional environment of the nodes.
     pub env: Vec<(String, String)>,
-    /// Another program that the nodes begin with.
-    pub program: Option<PathBuf>,
 }
 
 impl Default for Plan {
@@ -93,7 +88,6 @@ impl Default for Plan {
             load_balancer: false,
             log: NodeSettings::local().log,
             env: Vec::new(),
-            program: None,
         }
     }
 }
@@ -152,7 +146,6 @@ impl Plan {
                 portal_dir: None,
                 log: self.log,
                 env: self.env,
-                program: self.program,
             },
             load_balancer: self.load_balancer,
             on_orphan: OnOrphan::Kill,

@@ -168,14 +168,7 @@ impl Cluster {
     pub fn start_node_with(&mut self, index: usize, env: &[(String, String)]) -> Result<()> {
         let on_orphan = self.config.on_orphan;
         let env = [&self.config.nodes.env, env].concat();
-        let program = self.config.nodes.program.clone().map_or_else(node_binary, Ok)?;
-        self.node_mut(index)?.start(program, &env, on_orphan)
-    }
-
-    /// Sets the binary for nodes that start later; `None` selects the `ande-node` beside this
-    /// binary.
-    pub fn use_program(&mut self, program: Option<std::path::PathBuf>) {
-        self.config.nodes.program = program;
+        self.node_mut(index)?.start(node_binary()?, &env, on_orphan)
     }
 
     /// Adds a node with keys of its own, not registered and not started; returns its position.

@@ -48,7 +48,7 @@ pub(crate) enum Release {
 }
 
 impl Release {
-    pub(crate) const fn commit(self) -> &'static str {
+    const fn commit(self) -> &'static str {
         match self {
             Self::V0_1 => "a54b77e",
             Self::V0_2 => "ab22800",

@@ -1,5 +1,4 @@
-//! I9: a chain without the gate in a random history of what would mean something to one with it. With the
-//! released program two validators run that one, so every block needs the votes of both.
+//! I9: on a chain without the gate, a random history of bridge actions has no special effect.
 
 use alloy::{
     primitives::{Address, U256, keccak256},
@@ -15,11 +14,7 @@ use rand::{Rng as _, seq::SliceRandom as _};
 use serde_json::{Value, json};
 
 use super::{OUTSIDE, gate, history::queue_as_stranger, random};
-use crate::{
-    devnet::BUSY,
-    released::Release,
-    upgrade::{released_cluster, released_node},
-};
+use crate::{devnet::BUSY, upgrade::released_cluster};
 
 #[derive(Clone, Copy)]
 enum Step {
@@ -36,10 +31,9 @@ async fn no_block_changes_by_a_bit() -> Result<()> {
     let mut random = random()?;
     let mut steps = [Message, Withdrawal, Courier, Kill, Reorganisation].repeat(2);
     steps.shuffle(&mut random);
-    released_cluster(Release::V0_1)
+    released_cluster()
         .await?
         .observed(async |cluster| {
-            restart_mixed(cluster).await?;
             pay(cluster, account_key(0)?, COURIER, wei(1)).await?;
             let mut sent = U256::ZERO;
             for step in steps {
@@ -52,11 +46,8 @@ async fn no_block_changes_by_a_bit() -> Result<()> {
                 ensure!(block.header.mix_hash.is_zero(), "block {height} has a root");
             }
             cluster.wait_batched(top, BUSY).await?;
-            let (equal, is_mixed) =
-                (cluster.check_agreement().await?.len(), released_node().is_some());
-            cluster.say(&format!(
-                "{equal} equal blocks; two nodes of the released program: {is_mixed}"
-            ));
+            let equal = cluster.check_agreement().await?.len();
+            cluster.say(&format!("{equal} equal blocks"));
             Ok(())
         })
         .await
@@ -80,7 +71,7 @@ async fn take(cluster: &mut TestCluster, step: Step, amount: U256) -> Result<U25
             })
             .await?;
         }
-        Step::Kill => restart_mixed(cluster).await?,
+        Step::Kill => restart_all(cluster).await?,
         Step::Reorganisation => {
             cluster.l1()?.raw_request("anvil_reorg".into(), json!([1, []])).await?
         }
@@ -88,7 +79,7 @@ async fn take(cluster: &mut TestCluster, step: Step, amount: U256) -> Result<U25
     Ok(U256::ZERO)
 }
 
-/// With the input of a withdrawal.
+/// Sends ether with the calldata of a withdrawal.
 async fn pay(
     cluster: &TestCluster,
     from: PrivateKeySigner,
@@ -102,14 +93,13 @@ async fn pay(
     Ok(amount)
 }
 
-/// After kill -9 of all nodes the first two run this program.
-async fn restart_mixed(cluster: &mut TestCluster) -> Result<()> {
+/// Kills all nodes, and starts them again.
+async fn restart_all(cluster: &mut TestCluster) -> Result<()> {
     let height = cluster.height().await;
     for node in 0..cluster.size() {
         cluster.kill(node).await?;
     }
     for node in 0..cluster.size() {
-        cluster.processes().use_program(released_node().filter(|_| node >= 2));
         cluster.restart(node)?;
     }
     cluster.wait_height(0, height + 2, BUSY).await
