@@ -3,13 +3,13 @@ groups:
   - name: ande-nodes
     rules:
       - alert: AndeNodeDown
-        expr: "up{job=\"sequencer\"} == 0"
+        expr: "up{job=\"sequencer\"} == 0 or resets(l2_uptime_ms[15m]) >= 3"
         for: 30s
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} is down or unreachable"
-          description: "Prometheus cannot scrape the node. The process has exited or is frozen, or its ops port is unreachable. Each missing validator reduces fault tolerance. The chain continues while validators with more than two thirds of the voting weight are online."
+          summary: "{{ $labels.instance }} is down, unreachable or in a crash loop"
+          description: "Prometheus cannot scrape the node, or the node restarted three times in 15 minutes. The process has exited or is frozen, or its ops port is unreachable. The chain continues while validators with more than two thirds of the voting weight are online."
           runbook: docs/runbooks/AndeNodeDown.md
       - alert: AndeExecutionClientDown
         expr: "ande:execution_client:down == 1"
@@ -20,44 +20,25 @@ groups:
           summary: "{{ $labels.instance }} is not voting because its execution client is not validating blocks"
           description: "The node's external execution client is down or slow, or it disagrees with the embedded EVM about a block. The node still follows the chain but counts as a missing validator."
           runbook: docs/runbooks/AndeExecutionClientDown.md
-      - alert: AndeNoNodes
-        expr: "absent(up{job=\"sequencer\"})"
+      - alert: AndeMonitoringBroken
+        expr: "absent(up{job=\"sequencer\"}) or sum(increase(prometheus_rule_evaluation_failures_total{rule_group=~\".*;ande-.*\"}[5m])) > 0"
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "Prometheus has no nodes to scrape"
-          description: "The target file of the job `sequencer` is missing, empty or malformed, so no other node alert can fire."
-          runbook: docs/runbooks/AndeNoNodes.md
-      - alert: AndeNodeRestarts
-        expr: "resets(l2_uptime_ms[15m]) >= 3"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} restarted at least three times in 15 minutes"
-          description: "The node is in a crash loop: it exits, its supervisor restarts it, and the restart does not fix the cause."
-          runbook: docs/runbooks/AndeNodeRestarts.md
+          summary: "Prometheus has no nodes to scrape, or cannot evaluate a rule"
+          description: "The target file of the job `sequencer` is missing, empty or malformed, or one of ANDE's rules fails. Other alerts cannot fire, so failures go unnoticed."
+          runbook: docs/runbooks/AndeMonitoringBroken.md
       - alert: AndeEngineHalted
-        expr: "ande_consensus_halted == 1"
+        expr: "ande_consensus_halted == 1 or max without (moniker) (malachitebft_core_consensus_node_safety_failure) == 1"
         for: 0s
         keep_firing_for: 15m
         labels:
           severity: page
         annotations:
           summary: "the consensus engine of {{ $labels.instance }} has halted"
-          description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation. The process exits a few seconds later."
+          description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation, and does not vote until the node restarts."
           runbook: docs/runbooks/AndeEngineHalted.md
-      - alert: AndeSafetyFailure
-        expr: "malachitebft_core_consensus_node_safety_failure == 1"
-        for: 0s
-        keep_firing_for: 15m
-        labels:
-          severity: page
-        annotations:
-          summary: "{{ $labels.instance }} cannot write its consensus WAL"
-          description: "Malachite, the consensus library, could not write or read the write-ahead log (WAL) of the messages that it signed, and stopped for safety. The node does not vote until it is restarted."
-          runbook: docs/runbooks/AndeSafetyFailure.md
       - alert: AndeClockSkew
         expr: "abs(ande:clock:offset_seconds) > 2"
         for: 30s
@@ -76,33 +57,6 @@ groups:
           summary: "less than 10 % of the disk of {{ $labels.instance }} is free"
           description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
           runbook: docs/runbooks/AndeDiskNearlyFull.md
-      - alert: AndeDiskFillsUp
-        expr: "predict_linear(ande_node_disk_free_bytes[30m], 86400) < 0 and ande:disk_free:ratio < 0.5"
-        for: 10m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the disk of {{ $labels.instance }} will be full within a day"
-          description: "At the growth rate of the last 30 minutes, the file system that holds the data directory will be full within a day."
-          runbook: docs/runbooks/AndeDiskFillsUp.md
-      - alert: AndeNodeDraining
-        expr: "ande_node_draining == 1"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} has been draining for five minutes"
-          description: "The node has taken itself out of the load balancer. Either it received SIGTERM and open requests keep it from exiting, or an operator ran `ande drain`."
-          runbook: docs/runbooks/AndeNodeDraining.md
-      - alert: AndeVersionsDiffer
-        expr: "count(count by (version, git_sha) (ande_build_info)) > 1"
-        for: 1h
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the nodes run different versions"
-          description: "A rolling upgrade is unfinished or has skipped a node."
-          runbook: docs/runbooks/AndeVersionsDiffer.md
       - alert: AndeHeartbeat
         expr: "vector(1)"
         for: 0s
@@ -112,33 +66,6 @@ groups:
           summary: "the alerting pipeline works"
           description: "This alert always fires, as a dead man's switch. Route it to a service that raises an alarm when the alert stops arriving, which means that Prometheus, Alertmanager or the notification channel is broken."
           runbook: docs/runbooks/AndeHeartbeat.md
-      - alert: AndeRulesFail
-        expr: "increase(prometheus_rule_evaluation_failures_total[5m]) > 0"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "Prometheus cannot evaluate a rule"
-          description: "Some recording rules or alerts are not being evaluated, so failures may go unnoticed."
-          runbook: docs/runbooks/AndeRulesFail.md
-      - alert: AndeMonitoringStale
-        expr: "prometheus_config_last_reload_successful == 0"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "Prometheus rejected its configuration"
-          description: "The last reload failed, so Prometheus is still running with its previous configuration."
-          runbook: docs/runbooks/AndeMonitoringStale.md
-      - alert: AndeNoAlertmanager
-        expr: "prometheus_notifications_alertmanagers_discovered < 1"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "Prometheus has no Alertmanager"
-          description: "Alerts fire, but no notifications are sent. This alert is visible only in Prometheus itself."
-          runbook: docs/runbooks/AndeNoAlertmanager.md
   - name: ande-signer
     rules:
       - alert: AndeSignerDown
@@ -198,50 +125,23 @@ groups:
           description: "An operator paused the node with `ande pause`, or the node could not read its pause state. A paused node neither proposes nor votes. The chain stalls if the remaining validators have no quorum."
           runbook: docs/runbooks/AndePaused.md
       - alert: AndeNodeStuck
-        expr: "changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0"
+        expr: "(changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0) or (min_over_time(ande_chain_sync_lag_blocks[10m]) > 10 and ande_chain_sync_lag_blocks >= ande_chain_sync_lag_blocks offset 10m)"
         for: 30s
         labels:
           severity: page
         annotations:
-          summary: "{{ $labels.instance }} has stopped following the chain"
-          description: "The chain is advancing, but this node's height is not. The node does not count toward the quorum."
+          summary: "{{ $labels.instance }} does not keep up with the chain"
+          description: "The chain is advancing but this node's height is not, or the node has been more than ten blocks behind for ten minutes without catching up. The node does not count toward the quorum."
           runbook: docs/runbooks/AndeNodeStuck.md
-      - alert: AndeNodeBehind
-        expr: "ande_chain_sync_lag_blocks > 10"
-        for: 2m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} is more than ten blocks behind"
-          description: "The node is catching up too slowly or not at all. While it is behind it reports itself as not ready, and the load balancer sends it no requests."
-          runbook: docs/runbooks/AndeNodeBehind.md
       - alert: AndeRoundChurn
-        expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5"
+        expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5 or max(increase(ande_consensus_leader_failures_total[10m])) > 5"
         for: 0s
         labels:
           severity: ticket
         annotations:
-          summary: "more than five consensus rounds timed out in a minute"
-          description: "Rounds are ending without a decision. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
+          summary: "consensus rounds time out, or leaders fail, again and again"
+          description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
           runbook: docs/runbooks/AndeRoundChurn.md
-      - alert: AndeLeaderChurn
-        expr: "max(increase(ande_consensus_leader_failures_total[10m])) > 5"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "leaders failed more than five times in ten minutes"
-          description: "Leaders are being replaced during their turn because they propose no block in time or their connections close. Each failover delays clients briefly. Turns that end on schedule or through `ande transfer` do not count."
-          runbook: docs/runbooks/AndeLeaderChurn.md
-      - alert: AndeRoundStuck
-        expr: "ande_consensus_round >= 4"
-        for: 15s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} is in round 4 or later of one height"
-          description: "Four proposers in a row failed to get a block certified at this height."
-          runbook: docs/runbooks/AndeRoundStuck.md
       - alert: AndeEquivocation
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0"
         for: 0s
@@ -269,50 +169,14 @@ groups:
           summary: "{{ $labels.instance }} votes for fewer than half of the blocks"
           description: "The chain is advancing and the node follows it, but the node finds most proposed blocks invalid or cannot validate them in time. It looks healthy but does not count toward the quorum."
           runbook: docs/runbooks/AndeBlocksRefused.md
-      - alert: AndeFewPeers
-        expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) and ande_consensus_is_validator == 1"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} is disconnected from more than 10 % of the validators"
-          description: "Other peers still relay the missing validators' votes, but with added latency, and each further failure has a larger effect."
-          runbook: docs/runbooks/AndeFewPeers.md
-      - alert: AndeNoFaultTolerance
-        expr: "ande:validators:tolerated == 0"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the validator set has no fault tolerance"
-          description: "The loss of a single node stalls the chain. This happens with fewer than four validators of equal weight, or when one validator holds a third of the voting weight."
-          runbook: docs/runbooks/AndeNoFaultTolerance.md
-      - alert: AndeCommitteeShrank
-        expr: "max(ande_consensus_active_validators) < max(ande_consensus_active_validators offset 10m)"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the validator set is smaller than ten minutes ago"
-          description: "Validators left the set at an epoch boundary because they exited, stayed in jail for too long, or were slashed."
-          runbook: docs/runbooks/AndeCommitteeShrank.md
-      - alert: AndeLeftCommittee
-        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1 unless ande_signer_standby == 1 unless ande_signer_down == 1"
-        for: 1m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} has left the validator set"
-          description: "The node still follows the chain but does not vote."
-          runbook: docs/runbooks/AndeLeftCommittee.md
       - alert: AndeTransactionsStuck
-        expr: "min_over_time(ande_evm_txpool_pending[5m]) > 0 and increase(ande_evm_transactions_total[5m]) == 0 and changes(ande_chain_block_height[5m]) > 0"
+        expr: "(min_over_time(ande_evm_txpool_pending[5m]) > 0 and increase(ande_evm_transactions_total[5m]) == 0 and changes(ande_chain_block_height[5m]) > 0) or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9"
         for: 1m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} has pending transactions that no block includes"
-          description: "The chain produces empty blocks although this node's mempool has executable transactions."
+          summary: "blocks do not take the transactions in the mempool of {{ $labels.instance }}"
+          description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
           runbook: docs/runbooks/AndeTransactionsStuck.md
   - name: ande-forks
     rules:
@@ -345,33 +209,15 @@ groups:
           summary: "{{ $labels.instance }} cannot read L1"
           description: "The node gets no valid response from a majority of its L1 endpoints. More than half of the configured endpoints must agree, so the alert also fires if one of two endpoints is down or if two disagree. Batches are not posted. Blocks continue until the node needs the next epoch's validator set from L1."
           runbook: docs/runbooks/AndeSettlementDown.md
-      - alert: AndeSettlementStale
-        expr: "ande_l1_view_age_seconds > 60"
-        for: 1m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} has not read L1 successfully for a minute"
-          description: "The node's view of the contracts is stale because its L1 endpoints respond slowly or incorrectly."
-          runbook: docs/runbooks/AndeSettlementStale.md
       - alert: AndeSettlementEndpoints
-        expr: "ande_l1_endpoints_agreeing < ande_l1_endpoints"
+        expr: "ande_l1_endpoints_agreeing < ande_l1_endpoints or ande_l1_view_age_seconds > 60 or ande_l1_endpoints_size_limited > 0"
         for: 10m
         labels:
           severity: ticket
         annotations:
-          summary: "an L1 endpoint of {{ $labels.instance }} is failing or disagrees with the others"
-          description: "One of the node's L1 endpoints is down, is far behind, or serves a different chain than the majority. The node works without it as long as more than half of the endpoints agree."
+          summary: "an L1 endpoint of {{ $labels.instance }} fails, disagrees with the others or rejects large batches"
+          description: "One of the node's L1 endpoints is down, slow or far behind, serves a different chain than the majority, or limits the size of requests (HTTP 413). The node works as long as more than half of the endpoints agree, and one of them accepts its batches."
           runbook: docs/runbooks/AndeSettlementEndpoints.md
-      - alert: AndeSettlementSizeLimit
-        expr: "ande_l1_endpoints_size_limited > 0"
-        for: 1m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "an L1 endpoint of {{ $labels.instance }} rejects large batches: raise its request size limit to 2 MB"
-          description: "An L1 endpoint, or a proxy in front of it, limits the size of request bodies (HTTP 413). nginx allows 1 MB by default, and six blobs need 1.7 MB. If all endpoints of the node have such a limit, the node cannot post a large batch. Raise the limit to 2 MB, or use another endpoint."
-          runbook: docs/runbooks/AndeSettlementSizeLimit.md
       - alert: AndeSettlementNotFinal
         expr: "changes(ande_l1_final_block[20m]) == 0 and ande_l1_final_block offset 15m and max_over_time(ande_l1_up[1m]) == 1"
         for: 5m
@@ -382,23 +228,14 @@ groups:
           description: "L1 responds, but its finalized block is not advancing. The node cannot read the validator sets of later epochs, so the chain will stall at the end of the epoch."
           runbook: docs/runbooks/AndeSettlementNotFinal.md
       - alert: AndeWaitingForSet
-        expr: "ande:chain:waiting_for_set == 1"
-        for: 15s
-        labels:
-          severity: page
-        annotations:
-          summary: "the chain is waiting for the validator set of the next epoch"
-          description: "The epoch has ended and the next validator set is not final on L1, so no validator may propose. The chain resumes automatically once the set is final."
-          runbook: docs/runbooks/AndeWaitingForSet.md
-      - alert: AndeEpochNotFrozen
-        expr: "max(ande_l1_frozen_epoch) <= max(ande_consensus_epoch) and max(ande_l1_endpoints) > 0"
+        expr: "ande:chain:waiting_for_set == 1 or (max(ande_l1_frozen_epoch) <= max(ande_consensus_epoch) and max(ande_l1_endpoints) > 0)"
         for: 1m
         labels:
           severity: page
         annotations:
-          summary: "the next epoch has no final validator set yet"
-          description: "The chain is in the last epoch whose validator set is known. It will stall at the end of this epoch unless the next set becomes final on L1 before then."
-          runbook: docs/runbooks/AndeEpochNotFrozen.md
+          summary: "the next epoch has no final validator set, so the chain has stalled or will stall"
+          description: "The next validator set is not final on L1. The chain stalls at the end of the last epoch whose set is known, because no validator may propose. The chain resumes automatically once the set is final."
+          runbook: docs/runbooks/AndeWaitingForSet.md
       - alert: AndeForcedLate
         expr: "min(ande_forced_due_in_seconds) < 900 or (min(ande_forced_due_in_seconds) < 1200 unless max(ande_fees_active) == 1)"
         for: 1m
@@ -426,42 +263,15 @@ groups:
           summary: "{{ $labels.instance }} cannot create batches"
           description: "The node fails to build the next batch from its blocks, so it neither posts nor signs that batch. If this affects a third of the validators, nothing is posted and the chain stalls after two epochs."
           runbook: docs/runbooks/AndeBatchesNotCut.md
-      - alert: AndeBatchesPile
-        expr: "min(l2_batches_pending) > 10"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "more than ten batches are waiting to be posted"
-          description: "The nodes create batches faster than L1 accepts them."
-          runbook: docs/runbooks/AndeBatchesPile.md
       - alert: AndePostFailures
-        expr: "increase(l2_post_failures_total[10m]) > 3"
-        for: 0s
+        expr: "increase(l2_post_failures_total[10m]) > 3 or increase(l2_settlement_failed_total[10m]) > 0 or (l2_batches_pending and on () min(min_over_time(l2_batches_pending[5m])) > 10) or (max without (head) (changes(ande_chain_head_height{head=\"safe\"}[15m])) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0))"
+        for: 1m
         labels:
           severity: ticket
         annotations:
-          summary: "{{ $labels.instance }} fails to post batches"
-          description: "This node's attempts to post a batch are failing. Another validator takes over after `batcher.takeover_ms`."
+          summary: "{{ $labels.instance }} fails to post its batches, or does not see them accepted"
+          description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
           runbook: docs/runbooks/AndePostFailures.md
-      - alert: AndeBatchRefused
-        expr: "increase(l2_settlement_failed_total[10m]) > 0"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the contract rejected a batch from {{ $labels.instance }}"
-          description: "The batch broke a rule of the contract. Losing a race against another validator does not raise this alert. The node retries, and collects new signatures if the contract rejected the certificate."
-          runbook: docs/runbooks/AndeBatchRefused.md
-      - alert: AndeBatchesTakenOver
-        expr: "sum(increase(l2_settlement_recovered_total[1h])) > 3"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "validators are posting batches in place of others"
-          description: "More than three times in an hour, the scheduled validator did not post its batch within `batcher.takeover_ms`, and another validator took over."
-          runbook: docs/runbooks/AndeBatchesTakenOver.md
       - alert: AndeSignerBalanceLow
         expr: "ande_l1_signer_balance_wei < 5e16 and ande_l1_up == 1"
         for: 10s
@@ -471,23 +281,14 @@ groups:
           summary: "the posting key of {{ $labels.instance }} has less than 0.05 ether"
           description: "The account that pays for batches on L1 is running out of funds. Without funds the node cannot post batches."
           runbook: docs/runbooks/AndeSignerBalanceLow.md
-      - alert: AndeSafeHeadStuck
-        expr: "changes(ande_chain_head_height{head=\"safe\"}[15m]) == 0 and on (job, instance) changes(ande_chain_head_height{head=\"latest\"}[15m]) > 0 and on (job, instance) (min_over_time(l2_batches_pending[15m]) > 0 or changes(l2_batches_posted[15m]) > 1 and resets(l2_batches_posted[15m]) == 0)"
+      - alert: AndeValidatorJailed
+        expr: "max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"}) > max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"} offset 10m) or (ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1 unless ande_signer_standby == 1 unless ande_signer_down == 1)"
         for: 1m
         labels:
           severity: ticket
         annotations:
-          summary: "the `safe` head of {{ $labels.instance }} has not advanced for 15 minutes"
-          description: "New blocks are certified, but this node does not see any of them posted to L1."
-          runbook: docs/runbooks/AndeSafeHeadStuck.md
-      - alert: AndeValidatorJailed
-        expr: "max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"}) > max by (status) (ande_l1_validators{status=~\"jailed|tombstoned\"} offset 10m)"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the contract lists a new {{ $labels.status }} validator"
-          description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated."
+          summary: "a validator was jailed or tombstoned, or has left the validator set"
+          description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated. A monitored node that has left the set still follows the chain but does not vote."
           runbook: docs/runbooks/AndeValidatorJailed.md
   - name: ande-fees
     rules:
@@ -500,42 +301,15 @@ groups:
           summary: "the posting key of {{ $labels.instance }} runs out of ether within a week"
           description: "At the spending of the last day, the account that pays for this node's L1 transactions lasts less than seven days. The estimate counts on no refunds. If all validators run out of ether, the chain stalls within two epochs."
           runbook: docs/runbooks/AndePosterRunsDry.md
-      - alert: AndeFundRunsDry
-        expr: "min(ande_fees_fund_runway_seconds) < 7 * 86400"
-        for: 10m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the fee fund runs out of ether within a week"
-          description: "Refunds exceeded the fund's income during the last day, and at that rate the fund lasts less than seven days. An empty fund stops no block, but validators then pay for L1 themselves until it has ether again."
-          runbook: docs/runbooks/AndeFundRunsDry.md
-      - alert: AndeFundOwesRefunds
-        expr: "min(ande_fees_fund_debt_wei) > 0"
-        for: 30m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the fee fund cannot pay the validators' refunds"
-          description: "The fund has owed refunds for half an hour. It keeps the debts and pays them in order as ether arrives. Until then the validators' L1 balances fall."
-          runbook: docs/runbooks/AndeFundOwesRefunds.md
-      - alert: AndeFundMissing
-        expr: "min(ande_fees_fund_missing) == 1"
-        for: 10m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "fees are scheduled, but the fee fund is not deployed"
-          description: "The genesis file schedules fees, but the fund's address on the rollup has no code. The chain keeps running without a floor and without refunds until the fund is deployed."
-          runbook: docs/runbooks/AndeFundMissing.md
-      - alert: AndeFeeReportsStale
-        expr: "max(ande_fees_report_due and ande_l1_up == 1) == 1 unless on () (min(ande_fees_report_age_seconds) < 900)"
+      - alert: AndeRefundsAtRisk
+        expr: "min(ande_fees_fund_runway_seconds) < 7 * 86400 or min(min_over_time(ande_fees_fund_debt_wei[15m])) > 0 or min(ande_fees_fund_missing) == 1 or (max(ande_fees_report_due and ande_l1_up == 1) == 1 unless on () (min(ande_fees_report_age_seconds) < 900))"
         for: 15m
         labels:
           severity: ticket
         annotations:
-          summary: "no fee report has arrived although L1 is up"
-          description: "The L1 blocks of the next report have been final for 15 minutes, and no block has brought a report. The floor does not follow L1 prices, and validators get no refunds. Reports that are three hours late refund less."
-          runbook: docs/runbooks/AndeFeeReportsStale.md
+          summary: "the fee fund does not refund the validators' L1 costs, or will stop within a week"
+          description: "The fund lasts less than seven days at the rate of the last day, already owes refunds, is not deployed although fees are scheduled, or gets no fee reports. None of these stops a block, but validators pay for L1 themselves meanwhile. Without the fund or its reports, the floor does not follow L1 prices."
+          runbook: docs/runbooks/AndeRefundsAtRisk.md
   - name: ande-bridge
     rules:
       - alert: AndeBridgeForged
@@ -548,13 +322,13 @@ groups:
           description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1 or omits a forced transaction that it consumed, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. Attesters do not sign a forged root, so the bridge pays it only if their keys are compromised too."
           runbook: docs/runbooks/AndeBridgeForged.md
       - alert: AndeWithdrawalsWait
-        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600"
-        for: 1m
+        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600 or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)"
+        for: 10m
         labels:
-          severity: ticket
+          severity: page
         annotations:
-          summary: "withdrawals have waited three hours for a root to be recorded on L1"
-          description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, too few attesters sign, the bridge is paused, or no validator can pay for the `record` transaction."
+          summary: "withdrawals wait because the bridge records no roots"
+          description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
           runbook: docs/runbooks/AndeWithdrawalsWait.md
       - alert: AndeBridgeEndsSoon
         expr: "max(ande_bridge_ends_in_seconds != 0) < 20 * 86400"
@@ -577,23 +351,14 @@ groups:
   - name: ande-attesters
     rules:
       - alert: AndeAttesterLate
-        expr: "max by (attester) (ande_bridge_attester_up) == 0"
+        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0"
         for: 10m
         labels:
           severity: ticket
         annotations:
-          summary: "attester {{ $labels.attester }} has not signed settled batches for ten minutes"
-          description: "No monitored validator gets a valid signature from this attester. The attester is down, unreachable or behind. Withdrawals continue while enough others sign."
+          summary: "an attester's signatures have been missing or have not counted for ten minutes"
+          description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Withdrawals continue while enough other attesters sign."
           runbook: docs/runbooks/AndeAttesterLate.md
-      - alert: AndeTooFewAttesters
-        expr: "sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)"
-        for: 10m
-        labels:
-          severity: page
-        annotations:
-          summary: "too few attesters sign, so the bridge records no roots"
-          description: "Fewer attesters than the threshold have signed for ten minutes. New withdrawals wait, and after 30 days without a record anyone can end the bridge."
-          runbook: docs/runbooks/AndeTooFewAttesters.md
       - alert: AndeAttesterDisagrees
         expr: "max by (attester) (ande_bridge_attester_disagrees) > 0"
         for: 0s
@@ -603,133 +368,14 @@ groups:
           summary: "attester {{ $labels.attester }} disagrees with the validators' chain"
           description: "The attester reports a forgery, or signed other roots than a validator has for the same batch. Either the validators or this attester are faulty or compromised."
           runbook: docs/runbooks/AndeAttesterDisagrees.md
-      - alert: AndeAttesterOutsideCommittee
-        expr: "ande_attester_outside_committee > 0"
-        for: 10m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the attester key of {{ $labels.instance }} is not in the bridge's committee"
-          description: "The node signs, but the bridge's current verifier does not count its signatures."
-          runbook: docs/runbooks/AndeAttesterOutsideCommittee.md
-  - name: ande-security
-    rules:
-      - alert: AndeCryptoMismatch
-        expr: "ande_crypto_mismatches_total > 0"
-        for: 0s
-        labels:
-          severity: page
-        annotations:
-          summary: "the optimized cryptography of {{ $labels.instance }} gave a wrong result"
-          description: "A known-answer test failed, or a reference library disagreed with the node's own code for signature recovery, Keccak or KZG proofs. The node has switched to the reference libraries until it restarts. The cause is a bug or a faulty CPU. Signers are only sampled, so the node may have accepted wrong ones before it noticed."
-          runbook: docs/runbooks/AndeCryptoMismatch.md
-      - alert: AndePeerBanned
-        expr: "increase(ande_p2p_bans_total[15m]) > 0"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} disconnected a misbehaving consensus peer"
-          description: "A peer sent invalid consensus messages or flooded the node, and the node disconnected it. The peer is broken, misconfigured or hostile. If the peer is a validator, the chain may miss its votes and proposals."
-          runbook: docs/runbooks/AndePeerBanned.md
   - name: ande-edge
     rules:
-      - alert: AndeRpcErrors
-        expr: "ande:rpc_errors:ratio5m > 0.2"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "more than 20 % of the JSON-RPC calls to {{ $labels.instance }} fail"
-          description: "The error rate includes errors that clients cause, such as reverts, rejected transactions and unknown methods."
-          runbook: docs/runbooks/AndeRpcErrors.md
-      - alert: AndeRpcSlow
-        expr: "ande:rpc_latency:p99_5m > 2"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the p99 JSON-RPC latency of {{ $labels.instance }} is above 2 s"
-          description: "More than 1 % of the calls take longer than 2 s. This includes `eth_sendRawTransactionSync`, which waits for a block by design."
-          runbook: docs/runbooks/AndeRpcSlow.md
-      - alert: AndePoolNearlyFull
-        expr: "l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9"
-        for: 1m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the mempool of {{ $labels.instance }} is more than 90 % full"
-          description: "Transactions arrive faster than blocks include them. A full mempool evicts the cheapest transactions."
-          runbook: docs/runbooks/AndePoolNearlyFull.md
-      - alert: AndePeerRequestsFail
-        expr: "sum by (job, instance, route) (rate(ande_peer_requests_total{outcome!=\"ok\"}[5m])) > 0.1"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "{{ $labels.instance }} rejects or fails peer requests ({{ $labels.route }})"
-          description: "Transaction gossip or the collection of checkpoint signatures is not working with at least one peer."
-          runbook: docs/runbooks/AndePeerRequestsFail.md
       - alert: AndeLbDown
-        expr: "up{job=\"haproxy\"} == 0"
-        for: 30s
+        expr: "up{job=\"haproxy\"} == 0 or (haproxy_backend_active_servers{proxy=~\"be_write|be_read\"} == 0 unless haproxy_backend_backup_servers > 0) or (ande:lb_errors:ratio2m > 0.01 and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5)"
+        for: 1m
         labels:
           severity: page
         annotations:
-          summary: "the load balancer {{ $labels.instance }} is down or unreachable"
-          description: "HAProxy's statistics listener does not respond, so clients most likely get no responses either."
+          summary: "the load balancer is down, has no healthy node or fails requests"
+          description: "HAProxy's statistics listener does not respond, no node returns 200 on `/lbz`, or more than 1 % of the requests get a 5xx response although HAProxy retries them on other nodes."
           runbook: docs/runbooks/AndeLbDown.md
-      - alert: AndeLbNoServer
-        expr: "haproxy_backend_active_servers{proxy=~\"be_write|be_read\"} == 0 unless haproxy_backend_backup_servers > 0"
-        for: 15s
-        labels:
-          severity: page
-        annotations:
-          summary: "the load balancer has no healthy node in {{ $labels.proxy }}"
-          description: "No node returns 200 on `/lbz`. All nodes are down, draining or unable to serve reads."
-          runbook: docs/runbooks/AndeLbNoServer.md
-      - alert: AndeLbServerDown
-        expr: "haproxy_server_status{proxy=\"be_write\", state=\"DOWN\"} == 1 or (haproxy_server_status{proxy=\"be_read\", state=\"DOWN\"} == 1 unless on (job, instance, server) haproxy_server_status{proxy=\"be_write\"})"
-        for: 1m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the load balancer has marked {{ $labels.server }} as down"
-          description: "The node does not return 200 on `/lbz`. Unless AndeNodeDown fires for it too, the node is running but not ready, or the load balancer cannot reach it."
-          runbook: docs/runbooks/AndeLbServerDown.md
-      - alert: AndeLbErrors
-        expr: "ande:lb_errors:ratio2m > 0.01 and sum(increase(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"5xx\"}[2m])) > 5"
-        for: 1m
-        labels:
-          severity: page
-        annotations:
-          summary: "more than 1 % of the requests through the load balancer fail"
-          description: "Clients get 5xx responses although HAProxy retries failed requests on other nodes."
-          runbook: docs/runbooks/AndeLbErrors.md
-      - alert: AndeLbRetries
-        expr: "sum by (job, instance) (rate(haproxy_backend_retry_warnings_total[5m])) > 1"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the load balancer retries more than one request per second"
-          description: "Requests fail on one node and succeed on another. Clients see higher latency but no errors."
-          runbook: docs/runbooks/AndeLbRetries.md
-      - alert: AndeLbSaturated
-        expr: "haproxy_process_current_connections / haproxy_process_max_connections > 0.8"
-        for: 2m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the load balancer uses more than 80 % of its connection limit"
-          description: "Once HAProxy reaches `maxconn`, new clients wait in the operating system's accept queue."
-          runbook: docs/runbooks/AndeLbSaturated.md
-      - alert: AndeLbRefusals
-        expr: "sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\", code=\"4xx\"}[5m])) / sum(rate(haproxy_frontend_http_responses_total{proxy=\"fe_rpc\"}[5m]) > 0) > 0.5"
-        for: 5m
-        labels:
-          severity: ticket
-        annotations:
-          summary: "the load balancer rejects more than half of the requests"
-          description: "Clients exceed the rate limits (429) or request methods and paths that are not public (403, 404, 405)."
-          runbook: docs/runbooks/AndeLbRefusals.md

@@ -35,6 +35,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '1x40'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -43,6 +47,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x5'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x5'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x5'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x5'}
@@ -79,10 +87,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x5'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x5'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -168,10 +172,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x5'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x5'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x5'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x5'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x5'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x5'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x5'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x5'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x5'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x5'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x5'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x5'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x5'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x5'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x5'}
@@ -180,9 +189,8 @@ tests:
     alert_rule_test:
       - {eval_time: 1m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerDown, exp_alerts: []}
@@ -196,18 +204,14 @@ tests:
       - {eval_time: 1m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 1m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 1m
         alertname: AndeBridgeForged
         exp_alerts:
@@ -220,220 +224,436 @@ tests:
   - name: AndeWithdrawalsWait
     interval: 15s
     input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '11000x40'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x21'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x21'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x21'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x21'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x21'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x21'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x21'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x21'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x21'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x21'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x21'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x21'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x21'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x21'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x21'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x21'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x21'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x21'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x21'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x21'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x21'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x21'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x21'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x21'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x21'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x21'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x21'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x21'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x21'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x21'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x21'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x21'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x21'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x21'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x21'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x21'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x21'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x21'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x21'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x21'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x21'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x21'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '11000x60'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x49'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x49'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
     alert_rule_test:
-      - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 5m
+      - {eval_time: 12m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 12m
         alertname: AndeWithdrawalsWait
         exp_alerts:
           - exp_labels:
-              severity: ticket
+              severity: page
             exp_annotations:
-              summary: "withdrawals have waited three hours for a root to be recorded on L1"
-              description: "The withdrawal delay starts only when a root is recorded. Batches are not being accepted, too few attesters sign, the bridge is paused, or no validator can pay for the `record` transaction."
+              summary: "withdrawals wait because the bridge records no roots"
+              description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
+              runbook: docs/runbooks/AndeWithdrawalsWait.md
+  - name: AndeWithdrawalsWait
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x49'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x49'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: AndeWithdrawalsWait
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "withdrawals wait because the bridge records no roots"
+              description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
               runbook: docs/runbooks/AndeWithdrawalsWait.md
   - name: AndeBridgeEndsSoon
     interval: 15s
@@ -466,6 +686,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x29'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x29'}
@@ -474,6 +698,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x29'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x29'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x29'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x29'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x29'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x29'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x29'}
@@ -510,10 +738,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x29'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x29'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x29'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x29'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x29'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x29'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x29'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x29'}
@@ -599,10 +823,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x29'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x29'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x29'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x29'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x29'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x29'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x29'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x29'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x29'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x29'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x29'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x29'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x29'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x29'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x29'}
@@ -611,9 +840,8 @@ tests:
     alert_rule_test:
       - {eval_time: 7m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeSignerDown, exp_alerts: []}
@@ -627,18 +855,14 @@ tests:
       - {eval_time: 7m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeTooFewAttesters, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 7m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 7m
         alertname: AndeBridgeEndsSoon
         exp_alerts:
@@ -683,6 +907,10 @@ tests:
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '5184000x40'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '5184000x40'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '5184000x40'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -695,6 +923,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
@@ -731,10 +963,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -820,10 +1048,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x21'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
@@ -832,9 +1065,8 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
@@ -848,19 +1080,15 @@ tests:
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 5m
         alertname: AndeBridgeChangePending
         exp_alerts:

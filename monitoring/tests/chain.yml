@@ -21,10 +21,14 @@ tests:
       - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
@@ -43,8 +47,6 @@ tests:
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
@@ -92,6 +94,7 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -99,9 +102,8 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '0x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -114,19 +116,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeQuorumLost
         exp_alerts:
@@ -167,6 +165,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -175,6 +177,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -211,10 +217,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -300,10 +302,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -312,9 +319,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -328,19 +334,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeQuorumAtRisk
         exp_alerts:
@@ -381,6 +383,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -389,6 +395,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x20 100x180'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -425,10 +435,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -514,10 +520,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -526,9 +537,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -541,19 +551,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeChainStalled
         exp_alerts:
@@ -594,6 +600,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -602,6 +612,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x20 100x180'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
@@ -638,10 +652,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -727,10 +737,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
@@ -739,9 +754,8 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
@@ -755,19 +769,15 @@ tests:
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 20m
         alertname: AndePaused
         exp_alerts:
@@ -818,6 +828,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -826,6 +840,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x20 100x180'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -862,10 +880,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -951,10 +965,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -963,9 +982,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -978,19 +996,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeNodeStuck
         exp_alerts:
@@ -999,229 +1013,228 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 has stopped following the chain"
-              description: "The chain is advancing, but this node's height is not. The node does not count toward the quorum."
+              summary: "node-4 does not keep up with the chain"
+              description: "The chain is advancing but this node's height is not, or the node has been more than ten blocks behind for ten minutes without catching up. The node does not count toward the quorum."
               runbook: docs/runbooks/AndeNodeStuck.md
-  - name: AndeNodeBehind
+  - name: AndeNodeStuck
     interval: 15s
     input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x20 50x180'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeNodeBehind
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeNodeStuck
         exp_alerts:
           - exp_labels:
-              severity: ticket
+              severity: page
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 is more than ten blocks behind"
-              description: "The node is catching up too slowly or not at all. While it is behind it reports itself as not ready, and the load balancer sends it no requests."
-              runbook: docs/runbooks/AndeNodeBehind.md
+              summary: "node-4 does not keep up with the chain"
+              description: "The chain is advancing but this node's height is not, or the node has been more than ten blocks behind for ten minutes without catching up. The node does not count toward the quorum."
+              runbook: docs/runbooks/AndeNodeStuck.md
   - name: AndeRoundChurn
     interval: 15s
     input_series:
@@ -1253,6 +1266,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1261,6 +1278,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1285,6 +1306,10 @@ tests:
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_leader_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_leader_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_leader_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_leader_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1301,10 +1326,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1390,10 +1411,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1402,9 +1428,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1418,29 +1443,25 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeRoundChurn
         exp_alerts:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "more than five consensus rounds timed out in a minute"
-              description: "Rounds are ending without a decision. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
+              summary: "consensus rounds time out, or leaders fail, again and again"
+              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
               runbook: docs/runbooks/AndeRoundChurn.md
-  - name: AndeLeaderChurn
+  - name: AndeRoundChurn
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
@@ -1471,6 +1492,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1479,6 +1504,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1515,14 +1544,14 @@ tests:
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1608,10 +1637,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1620,9 +1654,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1636,248 +1669,24 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
-        alertname: AndeLeaderChurn
+        alertname: AndeRoundChurn
         exp_alerts:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "leaders failed more than five times in ten minutes"
-              description: "Leaders are being replaced during their turn because they propose no block in time or their connections close. Each failover delays clients briefly. Turns that end on schedule or through `ande transfer` do not count."
-              runbook: docs/runbooks/AndeLeaderChurn.md
-  - name: AndeRoundStuck
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-4"}', values: '0x20 5x180'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeRoundStuck
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 is in round 4 or later of one height"
-              description: "Four proposers in a row failed to get a block certified at this height."
-              runbook: docs/runbooks/AndeRoundStuck.md
+              summary: "consensus rounds time out, or leaders fail, again and again"
+              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
+              runbook: docs/runbooks/AndeRoundChurn.md
   - name: AndeEquivocation
     interval: 15s
     input_series:
@@ -1909,6 +1718,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1917,6 +1730,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1953,10 +1770,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2042,10 +1855,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -2054,9 +1872,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2069,19 +1886,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeEquivocation
         exp_alerts:
@@ -2124,6 +1937,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2132,6 +1949,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -2168,10 +1989,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2257,10 +2074,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -2269,9 +2091,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2284,19 +2105,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeNodeIsolated
         exp_alerts:
@@ -2339,6 +2156,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2347,6 +2168,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
@@ -2383,10 +2208,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -2472,10 +2293,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
@@ -2484,9 +2310,8 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2499,19 +2324,15 @@ tests:
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 20m
         alertname: AndeBlocksRefused
         exp_alerts:
@@ -2523,866 +2344,6 @@ tests:
               summary: "node-4 votes for fewer than half of the blocks"
               description: "The chain is advancing and the node follows it, but the node finds most proposed blocks invalid or cannot validate them in time. It looks healthy but does not count toward the quorum."
               runbook: docs/runbooks/AndeBlocksRefused.md
-  - name: AndeFewPeers
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '2x200'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeFewPeers
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 is disconnected from more than 10 % of the validators"
-              description: "Other peers still relay the missing validators' votes, but with added latency, and each further failure has a larger effect."
-              runbook: docs/runbooks/AndeFewPeers.md
-  - name: AndeNoFaultTolerance
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '0x200'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '0x200'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '0x200'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '0x200'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeNoFaultTolerance
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "the validator set has no fault tolerance"
-              description: "The loss of a single node stalls the chain. This happens with fewer than four validators of equal weight, or when one validator holds a third of the voting weight."
-              runbook: docs/runbooks/AndeNoFaultTolerance.md
-  - name: AndeCommitteeShrank
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x60 3x140'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x60 3x140'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x60 3x140'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x60 3x140'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
-    alert_rule_test:
-      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 20m
-        alertname: AndeCommitteeShrank
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "the validator set is smaller than ten minutes ago"
-              description: "Validators left the set at an epoch boundary because they exited, stayed in jail for too long, or were slashed."
-              runbook: docs/runbooks/AndeCommitteeShrank.md
-  - name: AndeLeftCommittee
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x60 0x140'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
-    alert_rule_test:
-      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 20m
-        alertname: AndeLeftCommittee
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 has left the validator set"
-              description: "The node still follows the chain but does not vote."
-              runbook: docs/runbooks/AndeLeftCommittee.md
   - name: AndeTransactionsStuck
     interval: 15s
     input_series:
@@ -3414,6 +2375,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -3422,6 +2387,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -3458,10 +2427,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -3555,10 +2520,23 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-4"}', values: '20000x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -3567,9 +2545,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -3583,19 +2560,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeTransactionsStuck
         exp_alerts:
@@ -3604,6 +2577,242 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 has pending transactions that no block includes"
-              description: "The chain produces empty blocks although this node's mempool has executable transactions."
+              summary: "blocks do not take the transactions in the mempool of node-4"
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
+              runbook: docs/runbooks/AndeTransactionsStuck.md
+  - name: AndeTransactionsStuck
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-1"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-2"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-3"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-4"}', values: '0+50x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-4"}', values: '20000x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-4"}', values: '19000x200'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeTransactionsStuck
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "blocks do not take the transactions in the mempool of node-4"
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
               runbook: docs/runbooks/AndeTransactionsStuck.md

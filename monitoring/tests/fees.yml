@@ -35,6 +35,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -43,6 +47,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x61'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x61'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x61'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x61'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x61'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x61'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x61'}
@@ -79,10 +87,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
@@ -172,10 +176,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x61'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x61'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x61'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x61'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x61'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x61'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x61'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x61'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x61'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x61'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x61'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x61'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x61'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x61'}
@@ -184,9 +193,8 @@ tests:
     alert_rule_test:
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
@@ -200,19 +208,15 @@ tests:
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 15m
         alertname: AndePosterRunsDry
         exp_alerts:
@@ -224,225 +228,245 @@ tests:
               summary: "the posting key of node-4 runs out of ether within a week"
               description: "At the spending of the last day, the account that pays for this node's L1 transactions lasts less than seven days. The estimate counts on no refunds. If all validators run out of ether, the chain stalls within two epochs."
               runbook: docs/runbooks/AndePosterRunsDry.md
-  - name: AndeFundRunsDry
+  - name: AndeRefundsAtRisk
     interval: 15s
     input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-1"}', values: '600000x200'}
       - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-2"}', values: '600000x200'}
       - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-3"}', values: '600000x200'}
       - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-4"}', values: '600000x200'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x61'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-1"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-2"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-3"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-4"}', values: '200x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
-      - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 15m
-        alertname: AndeFundRunsDry
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeRefundsAtRisk
         exp_alerts:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "the fee fund runs out of ether within a week"
-              description: "Refunds exceeded the fund's income during the last day, and at that rate the fund lasts less than seven days. An empty fund stops no block, but validators then pay for L1 themselves until it has ether again."
-              runbook: docs/runbooks/AndeFundRunsDry.md
-  - name: AndeFundOwesRefunds
+              summary: "the fee fund does not refund the validators' L1 costs, or will stop within a week"
+              description: "The fund lasts less than seven days at the rate of the last day, already owes refunds, is not deployed although fees are scheduled, or gets no fee reports. None of these stops a block, but validators pay for L1 themselves meanwhile. Without the fund or its reports, the floor does not follow L1 prices."
+              runbook: docs/runbooks/AndeRefundsAtRisk.md
+  - name: AndeRefundsAtRisk
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x141'}
@@ -473,6 +497,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x141'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x141'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x141'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x141'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x141'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x141'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x141'}
@@ -481,6 +509,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x141'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x141'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x141'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x141'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x141'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x141'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x141'}
@@ -517,10 +549,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x141'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x141'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x141'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x141'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x141'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x141'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x141'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x141'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x141'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x141'}
@@ -549,6 +577,22 @@ tests:
       - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-2"}', values: '1e15x200'}
       - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-3"}', values: '1e15x200'}
       - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-4"}', values: '1e15x200'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '0x141'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-1"}', values: '5000000x141'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-2"}', values: '5000000x141'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-3"}', values: '5000000x141'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-4"}', values: '5000000x141'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-1"}', values: '200x141'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-2"}', values: '200x141'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-3"}', values: '200x141'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-4"}', values: '200x141'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-1"}', values: '0x141'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-2"}', values: '0x141'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-3"}', values: '0x141'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-4"}', values: '0x141'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x141'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x141'}
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x141'}
@@ -610,10 +654,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x141'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x141'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x141'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x141'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x141'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x141'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x141'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x141'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x141'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x141'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x141'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x141'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x141'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x141'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x141'}
@@ -622,9 +671,8 @@ tests:
     alert_rule_test:
       - {eval_time: 35m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 35m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeSignerDown, exp_alerts: []}
@@ -638,247 +686,25 @@ tests:
       - {eval_time: 35m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 35m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 35m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 35m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 35m
-        alertname: AndeFundOwesRefunds
+        alertname: AndeRefundsAtRisk
         exp_alerts:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "the fee fund cannot pay the validators' refunds"
-              description: "The fund has owed refunds for half an hour. It keeps the debts and pays them in order as ether arrives. Until then the validators' L1 balances fall."
-              runbook: docs/runbooks/AndeFundOwesRefunds.md
-  - name: AndeFundMissing
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x61'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x61'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x61'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x61'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x61'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '1x200'}
-      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '1x200'}
-      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '1x200'}
-      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '1x200'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x61'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x61'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x61'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x61'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x61'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x61'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x61'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x61'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x61'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x61'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x61'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x61'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x61'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x61'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x61'}
-    alert_rule_test:
-      - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 15m
-        alertname: AndeFundMissing
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "fees are scheduled, but the fee fund is not deployed"
-              description: "The genesis file schedules fees, but the fund's address on the rollup has no code. The chain keeps running without a floor and without refunds until the fund is deployed."
-              runbook: docs/runbooks/AndeFundMissing.md
-  - name: AndeFeeReportsStale
+              summary: "the fee fund does not refund the validators' L1 costs, or will stop within a week"
+              description: "The fund lasts less than seven days at the rate of the last day, already owes refunds, is not deployed although fees are scheduled, or gets no fee reports. None of these stops a block, but validators pay for L1 themselves meanwhile. Without the fund or its reports, the floor does not follow L1 prices."
+              runbook: docs/runbooks/AndeRefundsAtRisk.md
+  - name: AndeRefundsAtRisk
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
@@ -909,6 +735,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -917,6 +747,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
@@ -953,10 +787,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -981,6 +811,256 @@ tests:
       - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '1x200'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '1x200'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '1x200'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '1x200'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-1"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-2"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-3"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-4"}', values: '5000000x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-1"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-2"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-3"}', values: '200x81'}
+      - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-4"}', values: '200x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_report_due{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeRefundsAtRisk
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "the fee fund does not refund the validators' L1 costs, or will stop within a week"
+              description: "The fund lasts less than seven days at the rate of the last day, already owes refunds, is not deployed although fees are scheduled, or gets no fee reports. None of these stops a block, but validators pay for L1 themselves meanwhile. Without the fund or its reports, the floor does not follow L1 prices."
+              runbook: docs/runbooks/AndeRefundsAtRisk.md
+  - name: AndeRefundsAtRisk
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_fund_debt_wei{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_fund_missing{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-1"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-2"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-3"}', values: '5000000x81'}
+      - {series: 'ande_fees_fund_runway_seconds{job="sequencer",instance="node-4"}', values: '5000000x81'}
       - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-1"}', values: '900+15x200'}
       - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-2"}', values: '900+15x200'}
       - {series: 'ande_fees_report_age_seconds{job="sequencer",instance="node-3"}', values: '900+15x200'}
@@ -1050,10 +1130,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
@@ -1062,9 +1147,8 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1078,25 +1162,21 @@ tests:
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 20m
-        alertname: AndeFeeReportsStale
+        alertname: AndeRefundsAtRisk
         exp_alerts:
           - exp_labels:
               severity: ticket
             exp_annotations:
-              summary: "no fee report has arrived although L1 is up"
-              description: "The L1 blocks of the next report have been final for 15 minutes, and no block has brought a report. The floor does not follow L1 prices, and validators get no refunds. Reports that are three hours late refund less."
-              runbook: docs/runbooks/AndeFeeReportsStale.md
+              summary: "the fee fund does not refund the validators' L1 costs, or will stop within a week"
+              description: "The fund lasts less than seven days at the rate of the last day, already owes refunds, is not deployed although fees are scheduled, or gets no fee reports. None of these stops a block, but validators pay for L1 themselves meanwhile. Without the fund or its reports, the floor does not follow L1 prices."
+              runbook: docs/runbooks/AndeRefundsAtRisk.md

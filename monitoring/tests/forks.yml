@@ -35,6 +35,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -43,6 +47,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
@@ -79,10 +87,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -169,10 +173,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x21'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
@@ -181,9 +190,8 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
@@ -197,19 +205,15 @@ tests:
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 5m
         alertname: AndeForkNotReady
         exp_alerts:
@@ -251,6 +255,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -259,6 +267,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
@@ -295,10 +307,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -384,10 +392,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x21'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
@@ -396,9 +409,8 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
@@ -411,19 +423,15 @@ tests:
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 5m
         alertname: AndeStopsAtFork
         exp_alerts:

@@ -55,10 +55,6 @@ tests:
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-4",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x261'}
@@ -115,10 +111,6 @@ tests:
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -127,10 +119,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -247,46 +235,14 @@ tests:
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x261'}
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x261'}
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-1",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-2",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-3",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-4",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-1",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-2",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-3",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-4",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-1",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-2",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-3",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-4",method="eth_call"}', values: '0+150x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -301,20 +257,9 @@ tests:
       - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x261'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x261'}
-      - {series: 'haproxy_backend_retry_warnings_total{job="haproxy",instance="lb",proxy="be_read"}', values: '0x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x261'}
-      - {series: 'haproxy_process_current_connections{job="haproxy",instance="lb"}', values: '20x261'}
-      - {series: 'haproxy_process_max_connections{job="haproxy",instance="lb"}', values: '4000x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-1",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-1",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-2",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-2",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-3",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-3",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-4",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-4",state="UP"}', values: '1x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x261'}
@@ -339,10 +284,6 @@ tests:
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x261'}
@@ -351,9 +292,7 @@ tests:
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x261'}
-      - {series: 'prometheus_config_last_reload_successful{job="prometheus",instance="prometheus"}', values: '1x261'}
-      - {series: 'prometheus_notifications_alertmanagers_discovered{job="prometheus",instance="prometheus"}', values: '1x261'}
-      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="g"}', values: '0x261'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x261'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x261'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x261'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x261'}
@@ -362,18 +301,10 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -381,77 +312,38 @@ tests:
       - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 5m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -459,77 +351,38 @@ tests:
       - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 30m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -537,63 +390,32 @@ tests:
       - {eval_time: 65m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 65m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeLbRefusals, exp_alerts: []}
   - name: no alert for a standby or a failover
     interval: 15s
     input_series:
@@ -645,10 +467,6 @@ tests:
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x261'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-4",version="1",git_sha="a"}', values: '1x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x261'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x261'}
@@ -705,10 +523,6 @@ tests:
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_consensus_round{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_timeout_events_total{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -717,10 +531,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -837,46 +647,14 @@ tests:
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x261'}
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x261'}
       - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x261'}
       - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'ande_p2p_bans_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x48 0x50'}
       - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '0x49 3x50'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-1",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-2",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-3",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_peer_requests_total{job="sequencer",instance="node-4",route="transactions",outcome="ok"}', values: '0+30x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-1",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-2",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-3",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_errors_total{job="sequencer",instance="node-4",method="eth_call"}', values: '0+1x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-1",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-2",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-3",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="+Inf"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="0.005"}', values: '0+150x261'}
-      - {series: 'ande_rpc_request_duration_seconds_bucket{job="sequencer",instance="node-4",le="5"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-1",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-2",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-3",method="eth_call"}', values: '0+150x261'}
-      - {series: 'ande_rpc_requests_total{job="sequencer",instance="node-4",method="eth_call"}', values: '0+150x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x48 1 0x50'}
@@ -891,20 +669,9 @@ tests:
       - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '1x48 0x50'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x261'}
       - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x261'}
-      - {series: 'haproxy_backend_retry_warnings_total{job="haproxy",instance="lb",proxy="be_read"}', values: '0x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x261'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x261'}
-      - {series: 'haproxy_process_current_connections{job="haproxy",instance="lb"}', values: '20x261'}
-      - {series: 'haproxy_process_max_connections{job="haproxy",instance="lb"}', values: '4000x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-1",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-1",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-2",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-2",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-3",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-3",state="UP"}', values: '1x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-4",state="DOWN"}', values: '0x261'}
-      - {series: 'haproxy_server_status{job="haproxy",instance="lb",proxy="be_write",server="node-4",state="UP"}', values: '1x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x261'}
       - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x261'}
@@ -929,10 +696,6 @@ tests:
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-1"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-2"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-3"}', values: '0x261'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x261'}
       - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x48 0+15000x50'}
@@ -941,9 +704,7 @@ tests:
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x261'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x261'}
-      - {series: 'prometheus_config_last_reload_successful{job="prometheus",instance="prometheus"}', values: '1x261'}
-      - {series: 'prometheus_notifications_alertmanagers_discovered{job="prometheus",instance="prometheus"}', values: '1x261'}
-      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="g"}', values: '0x261'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x261'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x261'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x261'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x261'}
@@ -952,18 +713,10 @@ tests:
     alert_rule_test:
       - {eval_time: 11m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 11m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -971,77 +724,38 @@ tests:
       - {eval_time: 11m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 11m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 11m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 11m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 11m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 12m30s, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1049,77 +763,38 @@ tests:
       - {eval_time: 12m30s, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 12m30s, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 13m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1127,77 +802,38 @@ tests:
       - {eval_time: 13m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 13m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 13m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 13m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 13m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1205,77 +841,38 @@ tests:
       - {eval_time: 15m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 15m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 15m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 15m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeLbRefusals, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeRestarts, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeDiskFillsUp, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeDraining, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeVersionsDiffer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeRulesFail, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeMonitoringStale, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoAlertmanager, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerRejects, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1283,63 +880,32 @@ tests:
       - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
       - {eval_time: 20m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNodeBehind, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLeaderChurn, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeRoundStuck, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeFewPeers, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoFaultTolerance, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCommitteeShrank, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLeftCommittee, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeTransactionsStuck, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForkNotReady, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementStale, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementEndpoints, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSettlementSizeLimit, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchesPile, exp_alerts: []}
       - {eval_time: 20m, alertname: AndePostFailures, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchRefused, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeBatchesTakenOver, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafeHeadStuck, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeValidatorJailed, exp_alerts: []}
       - {eval_time: 20m, alertname: AndePosterRunsDry, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeFundRunsDry, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeFundOwesRefunds, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeFundMissing, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeFeeReportsStale, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeRefundsAtRisk, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterLate, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeAttesterOutsideCommittee, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndePeerBanned, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeRpcErrors, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeRpcSlow, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndePoolNearlyFull, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndePeerRequestsFail, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbServerDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbRetries, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbSaturated, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbRefusals, exp_alerts: []}
   - name: no AndeWaitingForSet for what only looks like it
     interval: 15s
     input_series:
@@ -1347,10 +913,22 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0x200'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '1x200'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
     alert_rule_test:
       - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
   - name: no AndeBatchLag for what only looks like it
@@ -1428,14 +1006,21 @@ tests:
       - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '1080x200'}
     alert_rule_test:
       - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
-  - name: no AndeLbErrors for what only looks like it
+  - name: no AndeLbDown for what only looks like it
     interval: 15s
     input_series:
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+1x200'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x34 1x160'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
     alert_rule_test:
-      - {eval_time: 12m, alertname: AndeLbErrors, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
   - name: no AndeSignerRejects for what only looks like it
     interval: 15s
     input_series:
@@ -1445,13 +1030,25 @@ tests:
       - {series: 'ande_signer_rejections_total{job="sequencer",instance="node-4"}', values: '0x15 3x19 6x20'}
     alert_rule_test:
       - {eval_time: 12m, alertname: AndeSignerRejects, exp_alerts: []}
-  - name: no AndeLeftCommittee for what only looks like it
+  - name: no AndeValidatorJailed for what only looks like it
     interval: 15s
     input_series:
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x20 0x60'}
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x20 0x60'}
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x20 0x60'}
       - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x20 0x60'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="active"}', values: '4x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="jailed"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="tombstoned"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="active"}', values: '4x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="jailed"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="tombstoned"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="active"}', values: '4x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="jailed"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="tombstoned"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="active"}', values: '4x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="jailed"}', values: '0x49'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="tombstoned"}', values: '0x49'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x20 1x60'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x20 1x60'}
       - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x20 1x60'}
@@ -1461,21 +1058,17 @@ tests:
       - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
     alert_rule_test:
-      - {eval_time: 12m, alertname: AndeLeftCommittee, exp_alerts: []}
-  - name: no AndeFewPeers for what only looks like it
+      - {eval_time: 12m, alertname: AndeValidatorJailed, exp_alerts: []}
+  - name: no AndeNodeStuck for what only looks like it
     interval: 15s
     input_series:
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '100x200'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '100x200'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '100x200'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '100x200'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '97x200'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '97x200'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '97x200'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '97x200'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '5000-20x200'}
     alert_rule_test:
-      - {eval_time: 12m, alertname: AndeFewPeers, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}

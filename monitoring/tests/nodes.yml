@@ -28,12 +28,18 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -61,9 +67,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -129,9 +132,13 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -139,9 +146,8 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '0x41'}
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -155,19 +161,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeNodeDown
         exp_alerts:
@@ -176,435 +178,10 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 is down or unreachable"
-              description: "Prometheus cannot scrape the node. The process has exited or is frozen, or its ops port is unreachable. Each missing validator reduces fault tolerance. The chain continues while validators with more than two thirds of the voting weight are online."
+              summary: "node-4 is down, unreachable or in a crash loop"
+              description: "Prometheus cannot scrape the node, or the node restarted three times in 15 minutes. The process has exited or is frozen, or its ops port is unreachable. The chain continues while validators with more than two thirds of the voting weight are online."
               runbook: docs/runbooks/AndeNodeDown.md
-  - name: AndeExecutionClientDown
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0+5x200'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeExecutionClientDown
-        exp_alerts:
-          - exp_labels:
-              severity: page
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 is not voting because its execution client is not validating blocks"
-              description: "The node's external execution client is down or slow, or it disagrees with the embedded EVM about a block. The node still follows the chain but counts as a missing validator."
-              runbook: docs/runbooks/AndeExecutionClientDown.md
-  - name: AndeNoNodes
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeNoNodes
-        exp_alerts:
-          - exp_labels:
-              severity: page
-              job: "sequencer"
-            exp_annotations:
-              summary: "Prometheus has no nodes to scrape"
-              description: "The target file of the job `sequencer` is missing, empty or malformed, so no other node alert can fire."
-              runbook: docs/runbooks/AndeNoNodes.md
-  - name: AndeNodeRestarts
+  - name: AndeNodeDown
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x37'}
@@ -635,6 +212,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x37'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x37'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x37'}
@@ -643,6 +224,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x37'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x37'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x37'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x37'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x37'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x37'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x37'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x37'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x37'}
@@ -679,10 +264,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x37'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x37'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x37'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x37'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x37'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x37'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x37'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x37'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x37'}
@@ -776,17 +357,16 @@ tests:
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x37'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x37'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x37'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x37'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x37'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x37'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x37'}
       - {series: 'up{job="sequencer",instance="node-3"}', values: '1x37'}
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x37'}
     alert_rule_test:
-      - {eval_time: 9m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSignerDown, exp_alerts: []}
@@ -800,30 +380,676 @@ tests:
       - {eval_time: 9m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 9m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 9m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 9m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 9m
-        alertname: AndeNodeRestarts
+        alertname: AndeNodeDown
         exp_alerts:
           - exp_labels:
-              severity: ticket
+              severity: page
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "node-4 restarted at least three times in 15 minutes"
-              description: "The node is in a crash loop: it exits, its supervisor restarts it, and the restart does not fix the cause."
-              runbook: docs/runbooks/AndeNodeRestarts.md
+              summary: "node-4 is down, unreachable or in a crash loop"
+              description: "Prometheus cannot scrape the node, or the node restarted three times in 15 minutes. The process has exited or is frozen, or its ops port is unreachable. The chain continues while validators with more than two thirds of the voting weight are online."
+              runbook: docs/runbooks/AndeNodeDown.md
+  - name: AndeExecutionClientDown
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0+5x200'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeExecutionClientDown
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "node-4 is not voting because its execution client is not validating blocks"
+              description: "The node's external execution client is down or slow, or it disagrees with the embedded EVM about a block. The node still follows the chain but counts as a missing validator."
+              runbook: docs/runbooks/AndeExecutionClientDown.md
+  - name: AndeMonitoringBroken
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeMonitoringBroken
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+            exp_annotations:
+              summary: "Prometheus has no nodes to scrape, or cannot evaluate a rule"
+              description: "The target file of the job `sequencer` is missing, empty or malformed, or one of ANDE's rules fails. Other alerts cannot fire, so failures go unnoticed."
+              runbook: docs/runbooks/AndeMonitoringBroken.md
+  - name: AndeMonitoringBroken
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0+1x200'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeMonitoringBroken
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "Prometheus has no nodes to scrape, or cannot evaluate a rule"
+              description: "The target file of the job `sequencer` is missing, empty or malformed, or one of ANDE's rules fails. Other alerts cannot fire, so failures go unnoticed."
+              runbook: docs/runbooks/AndeMonitoringBroken.md
   - name: AndeEngineHalted
     interval: 15s
     input_series:
@@ -855,6 +1081,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -863,6 +1093,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -899,10 +1133,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -988,10 +1218,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1000,8 +1235,7 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1015,19 +1249,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeEngineHalted
         exp_alerts:
@@ -1037,9 +1267,9 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "the consensus engine of node-4 has halted"
-              description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation. The process exits a few seconds later."
+              description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation, and does not vote until the node restarts."
               runbook: docs/runbooks/AndeEngineHalted.md
-  - name: AndeSafetyFailure
+  - name: AndeEngineHalted
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
@@ -1070,6 +1300,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1078,6 +1312,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1114,10 +1352,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1203,10 +1437,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x20 1x2 stale'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1215,8 +1454,7 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1230,31 +1468,26 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
-        alertname: AndeSafetyFailure
+        alertname: AndeEngineHalted
         exp_alerts:
           - exp_labels:
               severity: page
               job: "sequencer"
               instance: "node-4"
-              moniker: "node-4"
             exp_annotations:
-              summary: "node-4 cannot write its consensus WAL"
-              description: "Malachite, the consensus library, could not write or read the write-ahead log (WAL) of the messages that it signed, and stopped for safety. The node does not vote until it is restarted."
-              runbook: docs/runbooks/AndeSafetyFailure.md
+              summary: "the consensus engine of node-4 has halted"
+              description: "The consensus engine cannot trust its own state, for example because it cannot write the consensus WAL or the slashing protection file. It stopped voting to avoid equivocation, and does not vote until the node restarts."
+              runbook: docs/runbooks/AndeEngineHalted.md
   - name: AndeClockSkew
     interval: 15s
     input_series:
@@ -1286,6 +1519,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1294,6 +1531,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1330,10 +1571,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1419,10 +1656,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1431,9 +1673,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1446,19 +1687,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeClockSkew
         exp_alerts:
@@ -1501,6 +1738,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1509,6 +1750,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1545,10 +1790,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1634,10 +1875,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1646,9 +1892,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -1661,19 +1906,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeDiskNearlyFull
         exp_alerts:
@@ -1685,660 +1926,6 @@ tests:
               summary: "less than 10 % of the disk of node-4 is free"
               description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
               runbook: docs/runbooks/AndeDiskNearlyFull.md
-  - name: AndeDiskFillsUp
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x121'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x121'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x121'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x121'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x121'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x121'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x121'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x121'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x121'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x121'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x121'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x121'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x121'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x121'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x121'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x121'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x121'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x121'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x121'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x121'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x121'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x121'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x121'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x121'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x121'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x121'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x121'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x121'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x121'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x121'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x121'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x121'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x121'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x121'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x121'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x121'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x121'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x121'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x121'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x121'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x121'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x121'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x121'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x121'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x121'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x121'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x121'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x121'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x121'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x121'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x121'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x121'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x121'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x121'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '40e9-1e8x200'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x121'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x121'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x121'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x121'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x121'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x121'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x121'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x121'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x121'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x121'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x121'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x121'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x121'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x121'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x121'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x121'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x121'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x121'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x121'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x121'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x121'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x121'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x121'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x121'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x121'}
-    alert_rule_test:
-      - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 30m
-        alertname: AndeDiskFillsUp
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "the disk of node-4 will be full within a day"
-              description: "At the growth rate of the last 30 minutes, the file system that holds the data directory will be full within a day."
-              runbook: docs/runbooks/AndeDiskFillsUp.md
-  - name: AndeNodeDraining
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_node_draining{job="sequencer",instance="node-4"}', values: '1x200'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeNodeDraining
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 has been draining for five minutes"
-              description: "The node has taken itself out of the load balancer. Either it received SIGTERM and open requests keep it from exiting, or an operator ran `ande drain`."
-              runbook: docs/runbooks/AndeNodeDraining.md
-  - name: AndeVersionsDiffer
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x281'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x281'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x281'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x281'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x281'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x281'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x281'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x281'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x281'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x281'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x281'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x281'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x281'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-1",version="1",git_sha="a"}', values: '1x281'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-2",version="1",git_sha="a"}', values: '1x281'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-3",version="1",git_sha="a"}', values: '1x281'}
-      - {series: 'ande_build_info{job="sequencer",instance="node-4",version="2",git_sha="b"}', values: '1x400'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x281'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x281'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x281'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x281'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x281'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x281'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x281'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x281'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x281'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x281'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x281'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x281'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x281'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x281'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x281'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x281'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x281'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x281'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x281'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x281'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x281'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x281'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x281'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x281'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x281'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x281'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x281'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x281'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x281'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x281'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x281'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x281'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x281'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x281'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x281'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x281'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x281'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x281'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x281'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x281'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x281'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x281'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x281'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x281'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x281'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x281'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x281'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x281'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x281'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x281'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x281'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x281'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x281'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x281'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x281'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x281'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x281'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x281'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x281'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x281'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x281'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x281'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x281'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x281'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x281'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x281'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x281'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x281'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x281'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x281'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x281'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x281'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x281'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x281'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x281'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x281'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x281'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x281'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x281'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x281'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x281'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x281'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x281'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x281'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x281'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x281'}
-    alert_rule_test:
-      - {eval_time: 70m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 70m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 70m
-        alertname: AndeVersionsDiffer
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "the nodes run different versions"
-              description: "A rolling upgrade is unfinished or has skipped a node."
-              runbook: docs/runbooks/AndeVersionsDiffer.md
   - name: AndeHeartbeat
     interval: 15s
     input_series:
@@ -2370,6 +1957,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -2378,6 +1969,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
@@ -2414,10 +2009,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -2503,10 +2094,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x21'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
@@ -2515,9 +2111,8 @@ tests:
     alert_rule_test:
       - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2531,19 +2126,15 @@ tests:
       - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 5m
         alertname: AndeHeartbeat
         exp_alerts:
@@ -2553,655 +2144,3 @@ tests:
               summary: "the alerting pipeline works"
               description: "This alert always fires, as a dead man's switch. Route it to a service that raises an alarm when the alert stops arriving, which means that Prometheus, Alertmanager or the notification channel is broken."
               runbook: docs/runbooks/AndeHeartbeat.md
-  - name: AndeRulesFail
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="g"}', values: '0+1x200'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeRulesFail
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "prometheus"
-              instance: "prometheus"
-              rule_group: "g"
-            exp_annotations:
-              summary: "Prometheus cannot evaluate a rule"
-              description: "Some recording rules or alerts are not being evaluated, so failures may go unnoticed."
-              runbook: docs/runbooks/AndeRulesFail.md
-  - name: AndeMonitoringStale
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'prometheus_config_last_reload_successful{job="prometheus",instance="prometheus"}', values: '0x200'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeMonitoringStale
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "prometheus"
-              instance: "prometheus"
-            exp_annotations:
-              summary: "Prometheus rejected its configuration"
-              description: "The last reload failed, so Prometheus is still running with its previous configuration."
-              runbook: docs/runbooks/AndeMonitoringStale.md
-  - name: AndeNoAlertmanager
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'prometheus_notifications_alertmanagers_discovered{job="prometheus",instance="prometheus"}', values: '0x200'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeNoAlertmanager
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "prometheus"
-              instance: "prometheus"
-            exp_annotations:
-              summary: "Prometheus has no Alertmanager"
-              description: "Alerts fire, but no notifications are sent. This alert is visible only in Prometheus itself."
-              runbook: docs/runbooks/AndeNoAlertmanager.md

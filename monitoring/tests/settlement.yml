@@ -35,6 +35,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -43,6 +47,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -79,10 +87,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -168,10 +172,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -180,9 +189,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -195,19 +203,15 @@ tests:
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeSettlementDown
         exp_alerts:
@@ -219,222 +223,6 @@ tests:
               summary: "node-4 cannot read L1"
               description: "The node gets no valid response from a majority of its L1 endpoints. More than half of the configured endpoints must agree, so the alert also fires if one of two endpoints is down or if two disagree. Batches are not posted. Blocks continue until the node needs the next epoch's validator set from L1."
               runbook: docs/runbooks/AndeSettlementDown.md
-  - name: AndeSettlementStale
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x20 90x180'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeSettlementStale
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "node-4 has not read L1 successfully for a minute"
-              description: "The node's view of the contracts is stale because its L1 endpoints respond slowly or incorrectly."
-              runbook: docs/runbooks/AndeSettlementStale.md
   - name: AndeSettlementEndpoints
     interval: 15s
     input_series:
@@ -466,6 +254,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -474,6 +266,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x121'}
@@ -510,10 +306,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -550,6 +342,10 @@ tests:
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x121'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-4"}', values: '3x20 2x180'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x121'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x121'}
@@ -603,10 +399,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x121'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x121'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x121'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x121'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x121'}
@@ -615,9 +416,8 @@ tests:
     alert_rule_test:
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
@@ -631,19 +431,15 @@ tests:
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 30m
         alertname: AndeSettlementEndpoints
         exp_alerts:
@@ -652,229 +448,465 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "an L1 endpoint of node-4 is failing or disagrees with the others"
-              description: "One of the node's L1 endpoints is down, is far behind, or serves a different chain than the majority. The node works without it as long as more than half of the endpoints agree."
+              summary: "an L1 endpoint of node-4 fails, disagrees with the others or rejects large batches"
+              description: "One of the node's L1 endpoints is down, slow or far behind, serves a different chain than the majority, or limits the size of requests (HTTP 413). The node works as long as more than half of the endpoints agree, and one of them accepts its batches."
               runbook: docs/runbooks/AndeSettlementEndpoints.md
-  - name: AndeSettlementSizeLimit
+  - name: AndeSettlementEndpoints
     interval: 15s
     input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-4"}', values: '0x20 1x180'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x20 90x180'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
     alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeSettlementSizeLimit
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeSettlementEndpoints
         exp_alerts:
           - exp_labels:
               severity: ticket
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "an L1 endpoint of node-4 rejects large batches: raise its request size limit to 2 MB"
-              description: "An L1 endpoint, or a proxy in front of it, limits the size of request bodies (HTTP 413). nginx allows 1 MB by default, and six blobs need 1.7 MB. If all endpoints of the node have such a limit, the node cannot post a large batch. Raise the limit to 2 MB, or use another endpoint."
-              runbook: docs/runbooks/AndeSettlementSizeLimit.md
+              summary: "an L1 endpoint of node-4 fails, disagrees with the others or rejects large batches"
+              description: "One of the node's L1 endpoints is down, slow or far behind, serves a different chain than the majority, or limits the size of requests (HTTP 413). The node works as long as more than half of the endpoints agree, and one of them accepts its batches."
+              runbook: docs/runbooks/AndeSettlementEndpoints.md
+  - name: AndeSettlementEndpoints
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints_size_limited{job="sequencer",instance="node-4"}', values: '0x20 1x180'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeSettlementEndpoints
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "an L1 endpoint of node-4 fails, disagrees with the others or rejects large batches"
+              description: "One of the node's L1 endpoints is down, slow or far behind, serves a different chain than the majority, or limits the size of requests (HTTP 413). The node works as long as more than half of the endpoints agree, and one of them accepts its batches."
+              runbook: docs/runbooks/AndeSettlementEndpoints.md
   - name: AndeSettlementNotFinal
     interval: 15s
     input_series:
@@ -906,6 +938,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -914,6 +950,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x121'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x121'}
@@ -950,10 +990,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -1039,10 +1075,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x121'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x121'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x121'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x121'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x121'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x121'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x121'}
@@ -1051,9 +1092,8 @@ tests:
     alert_rule_test:
       - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1066,19 +1106,15 @@ tests:
       - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 30m
         alertname: AndeSettlementNotFinal
         exp_alerts:
@@ -1121,6 +1157,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1129,6 +1169,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x20 100x180'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1165,10 +1209,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x20 1x180'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1254,10 +1294,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1266,9 +1311,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1281,29 +1325,25 @@ tests:
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeWaitingForSet
         exp_alerts:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "the chain is waiting for the validator set of the next epoch"
-              description: "The epoch has ended and the next validator set is not final on L1, so no validator may propose. The chain resumes automatically once the set is final."
+              summary: "the next epoch has no final validator set, so the chain has stalled or will stall"
+              description: "The next validator set is not final on L1. The chain stalls at the end of the last epoch whose set is known, because no validator may propose. The chain resumes automatically once the set is final."
               runbook: docs/runbooks/AndeWaitingForSet.md
-  - name: AndeEpochNotFrozen
+  - name: AndeWaitingForSet
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
@@ -1334,6 +1374,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1342,6 +1386,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1378,10 +1426,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1467,10 +1511,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1479,9 +1528,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1494,28 +1542,24 @@ tests:
       - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
-        alertname: AndeEpochNotFrozen
+        alertname: AndeWaitingForSet
         exp_alerts:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "the next epoch has no final validator set yet"
-              description: "The chain is in the last epoch whose validator set is known. It will stall at the end of this epoch unless the next set becomes final on L1 before then."
-              runbook: docs/runbooks/AndeEpochNotFrozen.md
+              summary: "the next epoch has no final validator set, so the chain has stalled or will stall"
+              description: "The next validator set is not final on L1. The chain stalls at the end of the last epoch whose set is known, because no validator may propose. The chain resumes automatically once the set is final."
+              runbook: docs/runbooks/AndeWaitingForSet.md
   - name: AndeForcedLate
     interval: 15s
     input_series:
@@ -1547,6 +1591,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1555,6 +1603,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1591,10 +1643,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1680,10 +1728,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1692,9 +1745,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1708,18 +1760,14 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeForcedLate
         exp_alerts:
@@ -1760,6 +1808,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1768,6 +1820,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -1804,10 +1860,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1893,10 +1945,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -1905,9 +1962,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -1921,18 +1977,14 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeBatchLag
         exp_alerts:
@@ -1973,6 +2025,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1981,6 +2037,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -2017,10 +2077,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2106,10 +2162,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -2118,9 +2179,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2134,18 +2194,14 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeBatchesNotCut
         exp_alerts:
@@ -2157,7 +2213,7 @@ tests:
               summary: "node-4 cannot create batches"
               description: "The node fails to build the next batch from its blocks, so it neither posts nor signs that batch. If this affects a third of the validators, nothing is posted and the chain stalls after two epochs."
               runbook: docs/runbooks/AndeBatchesNotCut.md
-  - name: AndeBatchesPile
+  - name: AndePostFailures
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
@@ -2188,6 +2244,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2196,6 +2256,22 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -2232,10 +2308,502 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-1"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-2"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-3"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-4"}', values: '0+1x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-4"}', values: '0x20 1+1x180'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndePostFailures
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "node-4 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
+  - name: AndePostFailures
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_batches_pending{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-1"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-2"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-3"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-4"}', values: '0+1x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x30 1x170'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndePostFailures
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "node-4 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
+  - name: AndePostFailures
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-1",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-2",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-3",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="finalized"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="latest"}', values: '0+5x41'}
+      - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="safe"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2325,228 +2893,27 @@ tests:
       - {series: 'l2_batches_pending{job="sequencer",instance="node-2"}', values: '12x200'}
       - {series: 'l2_batches_pending{job="sequencer",instance="node-3"}', values: '12x200'}
       - {series: 'l2_batches_pending{job="sequencer",instance="node-4"}', values: '12x200'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeBatchesPile
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "more than ten batches are waiting to be posted"
-              description: "The nodes create batches faster than L1 accepts them."
-              runbook: docs/runbooks/AndeBatchesPile.md
-  - name: AndePostFailures
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-1"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-2"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-3"}', values: '0+1x41'}
+      - {series: 'l2_batches_posted{job="sequencer",instance="node-4"}', values: '0+1x41'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'l2_post_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'l2_post_failures_total{job="sequencer",instance="node-4"}', values: '0x20 1+1x180'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -2555,9 +2922,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -2571,684 +2937,51 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndePostFailures
         exp_alerts:
           - exp_labels:
               severity: ticket
               job: "sequencer"
-              instance: "node-4"
+              instance: "node-1"
             exp_annotations:
-              summary: "node-4 fails to post batches"
-              description: "This node's attempts to post a batch are failing. Another validator takes over after `batcher.takeover_ms`."
+              summary: "node-1 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
               runbook: docs/runbooks/AndePostFailures.md
-  - name: AndeBatchRefused
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x30 1x170'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeBatchRefused
-        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-2"
+            exp_annotations:
+              summary: "node-2 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-3"
+            exp_annotations:
+              summary: "node-3 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
           - exp_labels:
               severity: ticket
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "the contract rejected a batch from node-4"
-              description: "The batch broke a rule of the contract. Losing a race against another validator does not raise this alert. The node retries, and collects new signatures if the contract rejected the certificate."
-              runbook: docs/runbooks/AndeBatchRefused.md
-  - name: AndeBatchesTakenOver
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'l2_settlement_recovered_total{job="sequencer",instance="node-4"}', values: '0+1x200'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeBatchesTakenOver
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "validators are posting batches in place of others"
-              description: "More than three times in an hour, the scheduled validator did not post its batch within `batcher.takeover_ms`, and another validator took over."
-              runbook: docs/runbooks/AndeBatchesTakenOver.md
-  - name: AndeSignerBalanceLow
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x20 1e16x180'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeSignerBalanceLow
-        exp_alerts:
-          - exp_labels:
-              severity: page
-              job: "sequencer"
-              instance: "node-4"
-            exp_annotations:
-              summary: "the posting key of node-4 has less than 0.05 ether"
-              description: "The account that pays for batches on L1 is running out of funds. Without funds the node cannot post batches."
-              runbook: docs/runbooks/AndeSignerBalanceLow.md
-  - name: AndeSafeHeadStuck
+              summary: "node-4 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
+  - name: AndePostFailures
     interval: 15s
     input_series:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
@@ -3279,6 +3012,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3299,6 +3036,10 @@ tests:
       - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="finalized"}', values: '0+5x81'}
       - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="latest"}', values: '0+5x81'}
       - {series: 'ande_chain_head_height{job="sequencer",instance="node-4",head="safe"}', values: '5x200'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
@@ -3335,10 +3076,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3432,10 +3169,23 @@ tests:
       - {series: 'l2_batches_posted{job="sequencer",instance="node-2"}', values: '0+1x81'}
       - {series: 'l2_batches_posted{job="sequencer",instance="node-3"}', values: '0+1x81'}
       - {series: 'l2_batches_posted{job="sequencer",instance="node-4"}', values: '0+1x81'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'l2_post_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'l2_settlement_failed_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
@@ -3444,9 +3194,8 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
@@ -3460,31 +3209,245 @@ tests:
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 20m
-        alertname: AndeSafeHeadStuck
+        alertname: AndePostFailures
         exp_alerts:
           - exp_labels:
               severity: ticket
               job: "sequencer"
               instance: "node-4"
-              head: "safe"
             exp_annotations:
-              summary: "the `safe` head of node-4 has not advanced for 15 minutes"
-              description: "New blocks are certified, but this node does not see any of them posted to L1."
-              runbook: docs/runbooks/AndeSafeHeadStuck.md
+              summary: "node-4 fails to post its batches, or does not see them accepted"
+              description: "This node's attempts to post a batch fail, the contract rejected one of its batches, more than ten batches are waiting, or its `safe` head has not advanced for 15 minutes. Another validator takes over a batch after `batcher.takeover_ms`. AndeBatchLag pages if no validator succeeds."
+              runbook: docs/runbooks/AndePostFailures.md
+  - name: AndeSignerBalanceLow
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x20 1e16x180'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeSignerBalanceLow
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "the posting key of node-4 has less than 0.05 ether"
+              description: "The account that pays for batches on L1 is running out of funds. Without funds the node cannot post batches."
+              runbook: docs/runbooks/AndeSignerBalanceLow.md
   - name: AndeValidatorJailed
     interval: 15s
     input_series:
@@ -3516,6 +3479,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3524,6 +3491,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
@@ -3560,10 +3531,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3661,10 +3628,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
@@ -3673,9 +3645,8 @@ tests:
     alert_rule_test:
       - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
@@ -3689,19 +3660,15 @@ tests:
       - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 20m
         alertname: AndeValidatorJailed
         exp_alerts:
@@ -3709,6 +3676,238 @@ tests:
               severity: ticket
               status: "jailed"
             exp_annotations:
-              summary: "the contract lists a new jailed validator"
-              description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated."
+              summary: "a validator was jailed or tombstoned, or has left the validator set"
+              description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated. A monitored node that has left the set still follows the chain but does not vote."
+              runbook: docs/runbooks/AndeValidatorJailed.md
+  - name: AndeValidatorJailed
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x60 0x140'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="active"}', values: '4x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="jailed"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-1",status="tombstoned"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="active"}', values: '4x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="jailed"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-2",status="tombstoned"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="active"}', values: '4x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="jailed"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-3",status="tombstoned"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="active"}', values: '4x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="jailed"}', values: '0x81'}
+      - {series: 'ande_l1_validators{job="sequencer",instance="node-4",status="tombstoned"}', values: '0x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeValidatorJailed
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "a validator was jailed or tombstoned, or has left the validator set"
+              description: "A jailed validator gets no turns to propose because of its downtime. A tombstoned validator is permanently excluded from the validator set because it equivocated. A monitored node that has left the set still follows the chain but does not vote."
               runbook: docs/runbooks/AndeValidatorJailed.md

@@ -35,6 +35,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -43,6 +47,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -79,10 +87,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -168,10 +172,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -180,9 +189,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
@@ -195,19 +203,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeSignerDown
         exp_alerts:
@@ -250,6 +254,10 @@ tests:
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -258,6 +266,10 @@ tests:
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
       - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
@@ -294,10 +306,6 @@ tests:
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_crypto_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -387,10 +395,15 @@ tests:
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
       - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
       - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
       - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
       - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
@@ -399,9 +412,8 @@ tests:
     alert_rule_test:
       - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNoNodes, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSafetyFailure, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
@@ -415,19 +427,15 @@ tests:
       - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEpochNotFrozen, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeTooFewAttesters, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeCryptoMismatch, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbNoServer, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbErrors, exp_alerts: []}
       - eval_time: 10m
         alertname: AndeSignerRejects
         exp_alerts:

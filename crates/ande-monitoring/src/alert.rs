@@ -23,10 +23,10 @@ impl Severity {
     }
 }
 
-/// An alert rule with its runbook and its unit test.
+/// An alert rule with its runbook and its unit tests.
 #[derive(Clone, Copy, Debug)]
 pub struct Alert {
-    /// Name.
+    /// The name, by which operators route the alert.
     pub name: &'static str,
     /// The urgency.
     pub severity: Severity,
@@ -44,8 +44,8 @@ pub struct Alert {
     pub act: &'static [&'static str],
     /// The alerts that Alertmanager suppresses while this alert fires.
     pub hides: &'static [&'static str],
-    /// A fault that must trigger the alert.
-    pub case: Case,
+    /// Faults that must trigger the alert, one for each alternative of the condition.
+    pub cases: &'static [Case],
 }
 
 /// A fault in an otherwise healthy network, for the unit test of an alert.

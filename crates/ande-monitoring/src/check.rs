@@ -8,6 +8,7 @@ use crate::{
     RECORDINGS,
     alerts::all,
     dashboards::DASHBOARDS,
+    healthy::LOOKALIKES,
     names::{faults as name_faults, shown, table_name},
 };
 
@@ -28,23 +29,31 @@ pub(crate) fn faults() -> Vec<String> {
         if !names.insert(name) {
             fault("is defined twice".into());
         }
-        for other in alert.hides.iter().chain(alert.case.also) {
-            if !all().any(|alert| alert.name == *other) {
+        for other in alert.hides.iter().chain(alert.cases.iter().flat_map(|case| case.also)) {
+            if !is_alert(other) {
                 fault(format!("there is no alert {other}"));
             }
         }
-        if alert.case.at.strip_suffix('m').is_none_or(|at| at.parse::<usize>().is_err()) {
-            fault("the `at` time of its test is not a whole number of minutes".into());
+        if alert.act.is_empty() || alert.cases.is_empty() {
+            fault("has no runbook steps or no test".into());
         }
-        if alert.act.is_empty() || alert.case.fires.is_empty() {
-            fault("has no runbook steps, or its test expects no alert".into());
-        }
-        for text in alert.look.iter().chain(alert.act) {
+        for text in alert.look.iter().chain(alert.act).chain([&alert.meaning]) {
             text_faults(text).into_iter().for_each(&mut fault);
         }
-        for (series, _) in alert.case.set {
-            name_faults(series).into_iter().for_each(&mut fault);
+        for case in alert.cases {
+            if case.at.strip_suffix('m').is_none_or(|at| at.parse::<usize>().is_err()) {
+                fault("the `at` time of a test is not a whole number of minutes".into());
+            }
+            if case.fires.is_empty() {
+                fault("a test expects no alert".into());
+            }
+            for (series, _) in case.set {
+                name_faults(series).into_iter().for_each(&mut fault);
+            }
         }
+    }
+    for (name, _) in LOOKALIKES.iter().filter(|(name, _)| !is_alert(name)) {
+        faults.push(format!("a test names {name}, which is not an alert"));
     }
     let mut on_panels = BTreeSet::new();
     for dashboard in DASHBOARDS {
@@ -64,7 +73,11 @@ pub(crate) fn faults() -> Vec<String> {
     faults
 }
 
-/// Checks the metric names in a runbook's prose and the queries in its commands.
+fn is_alert(name: &str) -> bool {
+    all().any(|alert| alert.name == name)
+}
+
+/// Checks the names of metrics and alerts in a runbook's prose, and the queries in its commands.
 fn text_faults(text: &str) -> Vec<String> {
     let mut faults = Vec::new();
     for word in text.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_' || c == ':')) {
@@ -73,6 +86,9 @@ fn text_faults(text: &str) -> Vec<String> {
         let known = table_name(word).is_some() || RECORDINGS.iter().any(|rule| rule.name == word);
         if (ours || recorded) && !known {
             faults.push(format!("`{word}` is not a known metric"));
+        }
+        if word.starts_with("Ande") && !is_alert(word) {
+            faults.push(format!("there is no alert {word}"));
         }
     }
     if let Some((_, query)) = text.split_once("promtool query instant $PROM '") {
@@ -86,7 +102,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn definitions_keep_to_the_table() {
+    fn definitions_are_consistent() {
         assert_eq!(faults(), Vec::<String>::new());
     }
 
@@ -94,12 +110,13 @@ mod tests {
     fn texts_of_runbooks_are_checked() {
         assert!(text_faults("see `ande_l1_up` and ande:chain_height:max").is_empty());
         assert_eq!(text_faults("see ande_l1_upp").len(), 1);
+        assert_eq!(text_faults("see AndeNodeDown and AndeNodeGone").len(), 1);
         assert_eq!(text_faults("promtool query instant $PROM 'sum(nothing)'").len(), 1);
     }
 
     #[test]
-    fn there_are_enough_alerts_and_pages_for_all() {
-        assert!(all().count() >= 25);
+    fn alerts_are_few_and_each_has_a_runbook() {
+        assert!(all().count() <= 40, "merge or delete an alert before adding one");
         let files = crate::files().unwrap();
         for alert in all() {
             assert!(files.contains_key(&format!("docs/runbooks/{}.md", alert.name)));

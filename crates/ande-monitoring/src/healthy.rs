@@ -1,4 +1,4 @@
-//! A healthy network as series, on which the unit tests of the alerts play their faults.
+//! The series of a healthy network, into which the unit tests of the alerts inject their faults.
 
 use std::collections::BTreeMap;
 
@@ -9,11 +9,9 @@ const NODES: [&str; 4] = ["node-1", "node-2", "node-3", "node-4"];
 const PER_MINUTE: usize = 4;
 
 /// Series of every node: name, labels beside the target's, first value and step.
-const OF_NODES: &[(&str, &str, &str)] = &[
+const NODE_SERIES: &[(&str, &str, &str)] = &[
     ("up", "", "1"),
     ("l2_uptime_ms", "", "0+15000"),
-    ("ande_build_info", "version=\"1\",git_sha=\"a\"", "1"),
-    ("ande_node_draining", "", "0"),
     ("ande_node_time_seconds", "", "0+15"),
     ("ande_node_disk_free_bytes", "", "80e9"),
     ("ande_node_disk_size_bytes", "", "100e9"),
@@ -24,7 +22,6 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_consensus_paused", "", "0"),
     ("ande_consensus_waiting_for_set", "", "0"),
     ("ande_consensus_epoch", "", "3"),
-    ("ande_consensus_round", "", "0"),
     ("ande_consensus_timeout_events_total", "", "0"),
     ("ande_consensus_leader_failures_total", "", "0"),
     ("ande_consensus_refusals_total", "", "0"),
@@ -40,8 +37,6 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_signer_standby", "", "0"),
     ("ande_signer_rejections_total", "", "0"),
     ("ande_p2p_peers_count", "", "3"),
-    ("ande_p2p_bans_total", "", "0"),
-    ("ande_crypto_mismatches_total", "", "0"),
     ("ande_evm_transactions_total", "", "0+50"),
     ("ande_evm_txpool_pending", "", "5"),
     ("l2_batcher_queue_depth", "", "5"),
@@ -66,8 +61,6 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_bridge_attester_up", "attester=\"0xA3\"", "1"),
     ("ande_bridge_attester_disagrees", "attester=\"0xA1\"", "0"),
     ("ande_attester_outside_committee", "", "0"),
-    ("ande_forced_waiting", "", "0"),
-    ("ande_forced_oldest_age_seconds", "", "0"),
     ("ande_forced_due_in_seconds", "", "3000"),
     ("ande_l1_signer_balance_wei", "", "1e18"),
     ("ande_l1_signer_runway_seconds", "", "5000000"),
@@ -80,7 +73,6 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("ande_l1_validators", "status=\"active\"", "4"),
     ("ande_l1_validators", "status=\"jailed\"", "0"),
     ("ande_l1_validators", "status=\"tombstoned\"", "0"),
-    ("ande_da_last_posted_timestamp_seconds", "", "0+15"),
     ("ande_da_interval_seconds", "", "90"),
     ("ande_da_waiting_seconds", "", "0"),
     ("ande_da_cutting_failed", "", "0"),
@@ -88,38 +80,25 @@ const OF_NODES: &[(&str, &str, &str)] = &[
     ("l2_batches_posted", "", "0+1"),
     ("l2_post_failures_total", "", "0"),
     ("l2_settlement_failed_total", "", "0"),
-    ("l2_settlement_recovered_total", "", "0"),
-    ("ande_rpc_requests_total", "method=\"eth_call\"", "0+150"),
-    ("ande_rpc_errors_total", "method=\"eth_call\"", "0+1"),
-    ("ande_rpc_request_duration_seconds_bucket", "le=\"0.005\"", "0+150"),
-    ("ande_rpc_request_duration_seconds_bucket", "le=\"5\"", "0+150"),
-    ("ande_rpc_request_duration_seconds_bucket", "le=\"+Inf\"", "0+150"),
-    ("ande_peer_requests_total", "route=\"transactions\",outcome=\"ok\"", "0+30"),
 ];
 
-/// Series of the engine library, which adds the node's name by itself.
-const OF_ENGINES: &[(&str, &str, &str)] =
+/// Series of Malachite, which adds the node's name as the label `moniker`.
+const MALACHITE_SERIES: &[(&str, &str, &str)] =
     &[("malachitebft_core_consensus_node_safety_failure", "", "0")];
 
 /// Series of the load balancer.
-const OF_LOAD_BALANCER: &[(&str, &str, &str)] = &[
+const HAPROXY_SERIES: &[(&str, &str, &str)] = &[
     ("up", "", "1"),
-    ("haproxy_process_current_connections", "", "20"),
-    ("haproxy_process_max_connections", "", "4000"),
     ("haproxy_backend_active_servers", "proxy=\"be_write\"", "4"),
     ("haproxy_backend_active_servers", "proxy=\"be_read\"", "4"),
-    ("haproxy_backend_retry_warnings_total", "proxy=\"be_read\"", "0"),
     ("haproxy_frontend_http_responses_total", "proxy=\"fe_rpc\",code=\"2xx\"", "0+600"),
     ("haproxy_frontend_http_responses_total", "proxy=\"fe_rpc\",code=\"4xx\"", "0+1"),
     ("haproxy_frontend_http_responses_total", "proxy=\"fe_rpc\",code=\"5xx\"", "0"),
 ];
 
 /// Series of Prometheus.
-const OF_PROMETHEUS: &[(&str, &str, &str)] = &[
-    ("prometheus_config_last_reload_successful", "", "1"),
-    ("prometheus_notifications_alertmanagers_discovered", "", "1"),
-    ("prometheus_rule_evaluation_failures_total", "rule_group=\"g\"", "0"),
-];
+const PROMETHEUS_SERIES: &[(&str, &str, &str)] =
+    &[("prometheus_rule_evaluation_failures_total", "rule_group=\"alerts.yml;ande-nodes\"", "0")];
 
 /// A situation in which only the heartbeat alert may fire.
 pub(crate) struct Quiet {
@@ -172,7 +151,7 @@ pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
         &[("ande_fees_active", "1x200"), ("ande_forced_due_in_seconds", "1080x200")],
     ),
     (
-        "AndeLbErrors",
+        "AndeLbDown",
         &[
             (
                 "haproxy_frontend_http_responses_total{job=\"haproxy\",instance=\"lb\",proxy=\"fe_rpc\",code=\"2xx\"}",
@@ -188,12 +167,13 @@ pub(crate) const LOOKALIKES: &[(&str, &[(&str, &str)])] = &[
     ("AndeSignerRejects", &[("ande_signer_rejections_total", "0x15 3x19 6x20")]),
     // AndeSignerDown reports this fault.
     (
-        "AndeLeftCommittee",
+        "AndeValidatorJailed",
         &[("ande_signer_down", "0x20 1x60"), ("ande_consensus_is_validator", "1x20 0x60")],
     ),
+    // A node that is far behind but catches up needs nobody.
     (
-        "AndeFewPeers",
-        &[("ande_consensus_active_validators", "100x200"), ("ande_p2p_peers_count", "97x200")],
+        "AndeNodeStuck",
+        &[("ande_chain_sync_lag_blocks{job=\"sequencer\",instance=\"node-4\"}", "5000-20x200")],
     ),
 ];
 
@@ -202,7 +182,7 @@ fn series(name: &str, job: &str, instance: &str, labels: &str) -> String {
     format!("{name}{{job=\"{job}\",instance=\"{instance}\"{comma}{labels}}}")
 }
 
-/// The series under a fault, with their values until `minutes` have passed.
+/// Returns the series under a fault, with their values until `minutes` have passed.
 pub(crate) fn under(case: &Case, minutes: usize) -> BTreeMap<String, String> {
     let mut all = BTreeMap::new();
     let samples = minutes * PER_MINUTE + 1;
@@ -213,23 +193,18 @@ pub(crate) fn under(case: &Case, minutes: usize) -> BTreeMap<String, String> {
             all.insert(series("up", "sequencer", node, ""), values("0"));
             continue;
         }
-        for (name, labels, course) in OF_NODES {
+        for (name, labels, course) in NODE_SERIES {
             all.insert(series(name, "sequencer", node, labels), values(course));
         }
-        for (name, labels, course) in OF_ENGINES {
+        for (name, labels, course) in MALACHITE_SERIES {
             let moniker = format!("{labels}moniker=\"{node}\"");
             all.insert(series(name, "sequencer", node, &moniker), values(course));
         }
-        for server_state in ["UP", "DOWN"] {
-            let labels = format!("proxy=\"be_write\",server=\"{node}\",state=\"{server_state}\"");
-            let up = if server_state == "UP" { "1" } else { "0" };
-            all.insert(series("haproxy_server_status", "haproxy", "lb", &labels), values(up));
-        }
     }
-    for (name, labels, course) in OF_LOAD_BALANCER {
+    for (name, labels, course) in HAPROXY_SERIES {
         all.insert(series(name, "haproxy", "lb", labels), values(course));
     }
-    for (name, labels, course) in OF_PROMETHEUS {
+    for (name, labels, course) in PROMETHEUS_SERIES {
         all.insert(series(name, "prometheus", "prometheus", labels), values(course));
     }
     let running = || NODES.iter().filter(|node| !case.down.contains(node));

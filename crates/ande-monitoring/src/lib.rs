@@ -4,13 +4,13 @@
 //! `docs/runbooks/` and `docs/metrics.md`. Edit the definitions here, never the generated files.
 //! [`export()`] renders them for an operator's own nodes.
 //!
-//! An [`Alert`] in [`ALERTS`] holds its PromQL condition, its runbook and a test [`Case`]. A
+//! An [`Alert`] in [`ALERTS`] holds its PromQL condition, its runbook and its test [`Case`]s. A
 //! [`Recording`] in [`RECORDINGS`] is a recording rule that several alerts or panels share. A
 //! [`Dashboard`] in [`DASHBOARDS`] consists of [`Row`]s of [`Panel`]s.
 //!
 //! # Invariants
 //!
-//! [`files`] fails if a query or runbook names an unknown metric, or if a metric of
+//! [`files`] fails if a query or runbook names an unknown metric or alert, or if a metric of
 //! `ande-telemetry` appears on no dashboard.
 //!
 //! Each [`Case`] becomes a `promtool` unit test, which injects one fault into the series of a

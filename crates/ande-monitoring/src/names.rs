@@ -25,8 +25,6 @@ const TARGET_LABELS: [&str; 3] = ["job", "instance", "role"];
 const FOREIGN: &[Foreign] = foreign! {
     "up" [];
     "ALERTS" ["alertname", "alertstate", "severity"];
-    "prometheus_config_last_reload_successful" [];
-    "prometheus_notifications_alertmanagers_discovered" [];
     "prometheus_rule_evaluation_failures_total" ["rule_group"];
     "haproxy_process_current_connections" [];
     "haproxy_process_max_connections" [];

@@ -14,12 +14,12 @@ use crate::{
 /// First line of every generated YAML file.
 pub(crate) const HEADER: &str =
     "# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.\n";
-/// Samples of the unit tests are as far apart as this.
+/// The time between the samples of the unit tests.
 const INTERVAL: &str = "15s";
 
-/// Alerts whose cause ends the process within seconds, and its series with it. They go on for a while:
-/// Alertmanager tells nobody of an alert that is over before it has gathered others.
-const OUTLIVE_THEIR_NODE: [&str; 2] = ["AndeEngineHalted", "AndeSafetyFailure"];
+/// The cause of this alert ends the process, and so its series, within seconds. The alert must keep
+/// firing, because Alertmanager sends no notification for an alert that resolves within `group_wait`.
+const OUTLIVES_ITS_NODE: &str = "AndeEngineHalted";
 const KEEP_FIRING: &str = "        keep_firing_for: 15m\n";
 
 /// A JSON string is a YAML string.
@@ -27,7 +27,7 @@ pub(crate) fn quoted(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
-/// Path of an alert's page.
+/// Returns the path of an alert's runbook.
 pub(crate) fn runbook(alert: &str) -> String {
     format!("docs/runbooks/{alert}.md")
 }
@@ -45,7 +45,7 @@ pub(crate) fn alert_rules() -> String {
     for (group, alerts) in ALERTS {
         let _ = write!(out, "  - name: ande-{group}\n    rules:\n");
         for alert in *alerts {
-            let keep = if OUTLIVE_THEIR_NODE.contains(&alert.name) { KEEP_FIRING } else { "" };
+            let keep = if alert.name == OUTLIVES_ITS_NODE { KEEP_FIRING } else { "" };
             let _ = write!(
                 out,
                 "      - alert: {}\n        expr: {}\n        for: {}\n{keep}        labels:\n          \
@@ -64,7 +64,7 @@ pub(crate) fn alert_rules() -> String {
     out
 }
 
-/// One test file per group of alerts, and one of a network without faults: file name and text.
+/// Returns the name and text of one test file per group of alerts, and of one for a healthy network.
 pub(crate) fn tests() -> Vec<(String, String)> {
     const NO_FAULT: Case = Case { set: &[], down: &[], at: "65m", fires: &[], also: &[] };
     let quiet: Vec<&Alert> = all().filter(|alert| alert.severity != Severity::Heartbeat).collect();
@@ -85,7 +85,7 @@ pub(crate) fn tests() -> Vec<(String, String)> {
     for (group, alerts) in ALERTS {
         let mut text = test_file_head();
         for alert in *alerts {
-            test(&mut text, alert);
+            alert.cases.iter().for_each(|case| test(&mut text, alert, case));
         }
         files.push((format!("{group}.yml"), text));
     }
@@ -99,7 +99,7 @@ fn test_file_head() -> String {
     )
 }
 
-/// The series that these alerts read.
+/// Starts a test with the input series that these alerts read.
 fn test_head(out: &mut String, name: &str, case: &Case, alerts: &[&Alert]) {
     let _ = write!(out, "  - name: {name}\n    interval: {INTERVAL}\n    input_series:\n");
     let minutes = case.at.trim_end_matches('m').parse().unwrap_or(0);
@@ -112,9 +112,8 @@ fn test_head(out: &mut String, name: &str, case: &Case, alerts: &[&Alert]) {
     out.push_str("    alert_rule_test:\n");
 }
 
-/// The fault fires the alert, and no page but those that it must.
-fn test(out: &mut String, alert: &Alert) {
-    let case = &alert.case;
+/// Writes a test that the fault fires the alert, and no other page except those in [`Case::also`].
+fn test(out: &mut String, alert: &Alert, case: &Case) {
     let others: Vec<&Alert> = all()
         .filter(|other| other.severity == Severity::Page && other.name != alert.name)
         .filter(|other| !case.also.contains(&other.name))

@@ -52,7 +52,7 @@ async fn the_export_is_valid_and_a_second_one_keeps_the_operators_files() {
     let rules = fs::read_to_string(dir.join("rules/alerts.yml")).unwrap();
     assert!(!rules.contains("cargo xtask"));
     let runbooks: Vec<_> = rules.lines().filter_map(|it| it.split_once("runbook: ")).collect();
-    assert!(runbooks.len() > 50 && runbooks.iter().all(|(_, path)| dir.join(path).is_file()));
+    assert!(runbooks.len() > 25 && runbooks.iter().all(|(_, path)| dir.join(path).is_file()));
     let dashboard = fs::read(dir.join("grafana/dashboards/ande-overview.json")).unwrap();
     assert!(serde_json::from_slice::<Value>(&dashboard).unwrap()["panels"].is_array());
 

@@ -9,67 +9,63 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeAttesterLate",
         severity: Ticket,
-        expr: "max by (attester) (ande_bridge_attester_up) == 0",
+        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0",
         hold: "10m",
-        summary: "attester {{ $labels.attester }} has not signed settled batches for ten minutes",
-        meaning: "No monitored validator gets a valid signature from this attester. The attester is \
-                  down, unreachable or behind. Withdrawals continue while enough others sign.",
-        look: &[LOG],
+        summary: "an attester's signatures have been missing or have not counted for ten minutes",
+        meaning: "No monitored validator gets a valid signature from the attester in the label \
+                  `attester`, or the key of the node in the label `instance` is not in the \
+                  bridge's committee. Withdrawals continue while enough other attesters sign.",
+        look: &[
+            LOG,
+            "grep 'committee' $LOG | tail -n 3",
+            "ande bridge status --node $RPC --l1-rpc $L1",
+        ],
         act: &[
             "Send the reason in the log to the attester's operator, who finds the remedies in \
              [Run an attester](../operators/attester.md#troubleshooting).",
             "If the key is lost, the owner must name a new committee now, because that change takes \
              60 days.",
+            "If your key is outside the committee, compare the address in the log with the \
+             committee, and correct `attester.key`. If the key belongs to a pending committee, \
+             silence the alert until that committee takes effect.",
         ],
         hides: &[],
-        case: Case {
-            set: &[
-                (
-                    "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-1\",attester=\"0xA1\"}",
-                    "0x60",
-                ),
-                (
-                    "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-2\",attester=\"0xA1\"}",
-                    "0x60",
-                ),
-                (
-                    "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-3\",attester=\"0xA1\"}",
-                    "0x60",
-                ),
-                (
-                    "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-4\",attester=\"0xA1\"}",
-                    "0x60",
-                ),
-            ],
-            down: &[],
-            at: "12m",
-            fires: &[FIRST],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeTooFewAttesters",
-        severity: Page,
-        expr: "sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)",
-        hold: "10m",
-        summary: "too few attesters sign, so the bridge records no roots",
-        meaning: "Fewer attesters than the threshold have signed for ten minutes. New withdrawals \
-                  wait, and after 30 days without a record anyone can end the bridge.",
-        look: &[LOG, "promtool query instant $PROM 'max by (attester) (ande_bridge_attester_up)'"],
-        act: &[
-            "If an attester disagrees, see AndeAttesterDisagrees first.",
-            "If no attester can be reached, check the validators' outgoing HTTP connections.",
-            "Otherwise alert the operators of the missing attesters: see AndeAttesterLate. Validators \
-             resume recording automatically.",
+        cases: &[
+            Case {
+                set: &[
+                    (
+                        "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-1\",attester=\"0xA1\"}",
+                        "0x60",
+                    ),
+                    (
+                        "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-2\",attester=\"0xA1\"}",
+                        "0x60",
+                    ),
+                    (
+                        "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-3\",attester=\"0xA1\"}",
+                        "0x60",
+                    ),
+                    (
+                        "ande_bridge_attester_up{job=\"sequencer\",instance=\"node-4\",attester=\"0xA1\"}",
+                        "0x60",
+                    ),
+                ],
+                down: &[],
+                at: "12m",
+                fires: &[FIRST],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_attester_outside_committee{job=\"sequencer\",instance=\"node-2\"}",
+                    "1x60",
+                )],
+                down: &[],
+                at: "12m",
+                fires: &[&[("job", "sequencer"), ("instance", "node-2")]],
+                also: &[],
+            },
         ],
-        hides: &["AndeWithdrawalsWait"],
-        case: Case {
-            set: &[("ande_bridge_attester_threshold", "4x60")],
-            down: &[],
-            at: "12m",
-            fires: &[&[]],
-            also: &[],
-        },
     },
     Alert {
         name: "AndeAttesterDisagrees",
@@ -89,7 +85,7 @@ pub(super) const ALERTS: &[Alert] = &[
              name a new committee.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_bridge_attester_disagrees{job=\"sequencer\",instance=\"node-2\",attester=\"0xA1\"}",
                 "1x40",
@@ -98,31 +94,6 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "1m",
             fires: &[FIRST],
             also: &[],
-        },
-    },
-    Alert {
-        name: "AndeAttesterOutsideCommittee",
-        severity: Ticket,
-        expr: "ande_attester_outside_committee > 0",
-        hold: "10m",
-        summary: "the attester key of {{ $labels.instance }} is not in the bridge's committee",
-        meaning: "The node signs, but the bridge's current verifier does not count its signatures.",
-        look: &["grep 'committee' $LOG | tail -n 3", "ande bridge status --node $RPC --l1-rpc $L1"],
-        act: &[
-            "Compare the address in the log with the committee, and correct `attester.key`.",
-            "If the key belongs to a pending committee, silence the alert until that committee takes \
-             effect.",
-        ],
-        hides: &[],
-        case: Case {
-            set: &[(
-                "ande_attester_outside_committee{job=\"sequencer\",instance=\"node-2\"}",
-                "1x60",
-            )],
-            down: &[],
-            at: "12m",
-            fires: &[&[("job", "sequencer"), ("instance", "node-2")]],
-            also: &[],
-        },
+        }],
     },
 ];

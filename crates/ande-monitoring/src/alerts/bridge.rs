@@ -33,41 +33,58 @@ pub(super) const ALERTS: &[Alert] = &[
             "In both cases follow the [bridge incident procedure](../chain-owners/bridge-incident.md).",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[("ande_bridge_mismatches_total{job=\"sequencer\",instance=\"node-2\"}", "1x40")],
             down: &[],
             at: "1m",
             fires: &[&[]],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeWithdrawalsWait",
-        severity: Ticket,
-        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600",
-        hold: "1m",
-        summary: "withdrawals have waited three hours for a root to be recorded on L1",
-        meaning: "The withdrawal delay starts only when a root is recorded. Batches are not being \
-                  accepted, too few attesters sign, the bridge is paused, or no validator can pay \
-                  for the `record` transaction.",
-        look: &["curl -s $OPS/status | jq .settlement"],
+        severity: Page,
+        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600 \
+               or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)",
+        hold: "10m",
+        summary: "withdrawals wait because the bridge records no roots",
+        meaning: "Fewer attesters than the threshold sign, or withdrawals have waited three hours \
+                  for a root to be recorded on L1. The withdrawal delay starts only with that \
+                  record, and after 30 days without a record anyone can end the bridge.",
+        look: &[
+            "curl -s $OPS/status | jq .settlement",
+            "grep 'an attester does not sign' $LOG | tail -n 5",
+            "promtool query instant $PROM 'max by (attester) (ande_bridge_attester_up)'",
+        ],
         act: &[
             "Run `ande bridge status` to see whether the bridge is paused.",
-            "If batches are not being accepted, see AndeBatchLag. If attesters do not sign, see \
-             AndeTooFewAttesters.",
+            "If batches are not being accepted, see AndeBatchLag.",
+            "If an attester disagrees, see AndeAttesterDisagrees first.",
+            "If no attester can be reached, check the validators' outgoing HTTP connections.",
+            "If some attesters do not sign, alert their operators: see AndeAttesterLate. \
+             Validators resume recording automatically.",
             "Otherwise run `ande bridge claim`, which records the root with any funded key.",
         ],
         hides: &[],
-        case: Case {
-            set: &[(
-                "ande_bridge_unrecorded_age_seconds{job=\"sequencer\",instance=\"node-2\"}",
-                "11000x40",
-            )],
-            down: &[],
-            at: "5m",
-            fires: &[&[]],
-            also: &[],
-        },
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_bridge_unrecorded_age_seconds{job=\"sequencer\",instance=\"node-2\"}",
+                    "11000x60",
+                )],
+                down: &[],
+                at: "12m",
+                fires: &[&[]],
+                also: &[],
+            },
+            Case {
+                set: &[("ande_bridge_attester_threshold", "4x60")],
+                down: &[],
+                at: "12m",
+                fires: &[&[]],
+                also: &[],
+            },
+        ],
     },
     Alert {
         name: "AndeBridgeEndsSoon",
@@ -88,13 +105,13 @@ pub(super) const ALERTS: &[Alert] = &[
             "If the chain cannot be recovered in time, tell users to prepare their exit.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[("ande_bridge_ends_in_seconds", "1700000x40")],
             down: &[],
             at: "7m",
             fires: &[&[]],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeBridgeChangePending",
@@ -114,12 +131,12 @@ pub(super) const ALERTS: &[Alert] = &[
              address.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[("ande_bridge_successor_timestamp_seconds", "5184000x40")],
             down: &[],
             at: "5m",
             fires: &[&[]],
             also: &[],
-        },
+        }],
     },
 ];

@@ -34,20 +34,19 @@ pub(super) const ALERTS: &[Alert] = &[
             "AndeNodeDown",
             "AndeNodeStuck",
             "AndeChainStalled",
-            "AndeRoundStuck",
             "AndeRoundChurn",
             "AndeNodeIsolated",
             "AndeQuorumAtRisk",
             "AndeBatchLag",
-            "AndeSafeHeadStuck",
+            "AndePostFailures",
         ],
-        case: Case {
+        cases: &[Case {
             set: &[("ande_chain_block_height", "0+5x20 100x180")],
             down: &["node-3", "node-4"],
             at: "10m",
             fires: &[&[]],
             also: &["AndeNodeDown"],
-        },
+        }],
     },
     Alert {
         name: "AndeQuorumAtRisk",
@@ -66,13 +65,13 @@ pub(super) const ALERTS: &[Alert] = &[
             "Bring the missing validators back. See AndeNodeDown.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[("ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}", "0x200")],
             down: &[],
             at: "10m",
             fires: &[&[]],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeChainStalled",
@@ -93,23 +92,24 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'ande_consensus_round'",
             "promtool query instant $PROM 'ande_p2p_peers_count'",
             "grep -E 'not voting for|timestamp' $LOG | tail -n 20",
+            "promtool query instant $PROM 'count by (version, git_sha, instance) (ande_build_info)'",
         ],
         act: &[
             "If peers are missing, check that the consensus ports (30303 and up) are open between \
              all nodes.",
             "If the logs say that a timestamp is `ahead of this node's clock`, see AndeClockSkew.",
-            "If nodes reject each other's blocks for another reason, compare their versions \
-             (AndeVersionsDiffer). Keep all logs and data directories.",
+            "If nodes reject each other's blocks for another reason, compare their versions. Keep \
+             all logs and data directories.",
             "If you find no cause, restart the nodes one at a time.",
         ],
-        hides: &["AndeNodeStuck", "AndeRoundStuck", "AndeBatchLag"],
-        case: Case {
+        hides: &["AndeNodeStuck", "AndeBatchLag"],
+        cases: &[Case {
             set: &[("ande_chain_block_height", "0+5x20 100x180")],
             down: &[],
             at: "10m",
             fires: &[&[]],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndePaused",
@@ -125,8 +125,8 @@ pub(super) const ALERTS: &[Alert] = &[
             "Find out who paused the node, and whether the maintenance is over.",
             "Run `ande resume --config node.toml` on each paused node.",
         ],
-        hides: &["AndeLeaderChurn"],
-        case: Case {
+        hides: &["AndeRoundChurn"],
+        cases: &[Case {
             set: &[
                 ("ande_consensus_paused{job=\"sequencer\",instance=\"node-3\"}", "0x20 1x180"),
                 ("ande_consensus_paused{job=\"sequencer\",instance=\"node-4\"}", "0x20 1x180"),
@@ -136,16 +136,19 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "20m",
             fires: &[&[("job", "sequencer"), ("instance", "node-3")], NODE_4],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeNodeStuck",
         severity: Page,
-        expr: "changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0",
+        expr: "(changes(ande_chain_block_height[1m]) == 0 and on () changes(ande:chain_height:max[1m]) > 0) \
+               or (min_over_time(ande_chain_sync_lag_blocks[10m]) > 10 \
+               and ande_chain_sync_lag_blocks >= ande_chain_sync_lag_blocks offset 10m)",
         hold: "30s",
-        summary: "{{ $labels.instance }} has stopped following the chain",
-        meaning: "The chain is advancing, but this node's height is not. The node does not count \
-                  toward the quorum.",
+        summary: "{{ $labels.instance }} does not keep up with the chain",
+        meaning: "The chain is advancing but this node's height is not, or the node has been more \
+                  than ten blocks behind for ten minutes without catching up. The node does not \
+                  count toward the quorum.",
         look: &[
             "curl -s $OPS/status | jq '.consensus, .chain'",
             "grep -E 'WARN|ERROR' $LOG | tail -n 20",
@@ -154,132 +157,81 @@ pub(super) const ALERTS: &[Alert] = &[
             "If the log says `forgery detected`, do not restart the node. See \
              AndeBridgeForged.",
             "If the node has no peers, see AndeNodeIsolated.",
+            "If the height still advances, check the machine for a slow disk or a saturated CPU.",
             "Otherwise restart the node. It catches up by downloading certified blocks from its \
              peers.",
         ],
-        hides: &["AndeNodeBehind"],
-        case: Case {
-            set: &[(
-                "ande_chain_block_height{job=\"sequencer\",instance=\"node-4\"}",
-                "0+5x20 100x180",
-            )],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeNodeBehind",
-        severity: Ticket,
-        expr: "ande_chain_sync_lag_blocks > 10",
-        hold: "2m",
-        summary: "{{ $labels.instance }} is more than ten blocks behind",
-        meaning: "The node is catching up too slowly or not at all. While it is behind it reports \
-                  itself as not ready, and the load balancer sends it no requests.",
-        look: &[
-            "curl -s $OPS/status | jq .chain",
-            "promtool query instant $PROM 'ande:chain_height:behind'",
-        ],
-        act: &[
-            "If the node has just started, wait for it to catch up.",
-            "Otherwise check the machine for a slow disk or a saturated CPU.",
-        ],
         hides: &[],
-        case: Case {
-            set: &[(
-                "ande_chain_sync_lag_blocks{job=\"sequencer\",instance=\"node-4\"}",
-                "0x20 50x180",
-            )],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        },
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_chain_block_height{job=\"sequencer\",instance=\"node-4\"}",
+                    "0+5x20 100x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_chain_sync_lag_blocks{job=\"sequencer\",instance=\"node-4\"}",
+                    "0x20 50x180",
+                )],
+                down: &[],
+                at: "20m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+        ],
     },
     Alert {
         name: "AndeRoundChurn",
         severity: Ticket,
-        expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5",
+        expr: "max(increase(ande_consensus_timeout_events_total[1m])) > 5 \
+               or max(increase(ande_consensus_leader_failures_total[10m])) > 5",
         hold: "0s",
-        summary: "more than five consensus rounds timed out in a minute",
-        meaning: "Rounds are ending without a decision. One offline proposer costs only one round \
-                  per proposer window, so either proposals and votes arrive too late or several \
-                  proposers are failing.",
+        summary: "consensus rounds time out, or leaders fail, again and again",
+        meaning: "More than five rounds timed out in a minute, or more than five leaders were \
+                  replaced during their turn in ten minutes. One offline proposer costs only one \
+                  round per proposer window, so either proposals and votes arrive too late or \
+                  several proposers are failing.",
         look: &[
             "promtool query instant $PROM 'increase(ande_consensus_timeout_events_total[1m])'",
-            "promtool query instant $PROM 'ande_consensus_round'",
-            "curl -s $OPS/status | jq '.consensus | {round, skip, proposer}'",
-        ],
-        act: &[
-            "Check whether the machines are overloaded: compare their CPU usage with \
-             `ande_evm_txpool_pending`.",
-            "If the network is slow, raise `consensus.propose_timeout_ms` on all validators.",
-            "If only one proposer's rounds time out, read that node's log.",
-        ],
-        hides: &["AndeLeaderChurn"],
-        case: Case {
-            set: &[(
-                "ande_consensus_timeout_events_total{job=\"sequencer\",instance=\"node-1\"}",
-                "0x20 3+3x180",
-            )],
-            down: &[],
-            at: "10m",
-            fires: &[&[]],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeLeaderChurn",
-        severity: Ticket,
-        expr: "max(increase(ande_consensus_leader_failures_total[10m])) > 5",
-        hold: "0s",
-        summary: "leaders failed more than five times in ten minutes",
-        meaning: "Leaders are being replaced during their turn because they propose no block in \
-                  time or their connections close. Each failover delays clients briefly. Turns \
-                  that end on schedule or through `ande transfer` do not count.",
-        look: &[
             "promtool query instant $PROM 'increase(ande_consensus_leader_failures_total[10m])'",
-            "promtool query instant $PROM 'changes(l2_leader_is_leader[10m])'",
+            "curl -s $OPS/status | jq '.consensus | {round, skip, proposer}'",
             "grep -E 'skipping the proposer|after a timeout|no block was built' $LOG | tail -n 20",
         ],
         act: &[
-            "Find the skipped leaders in the logs.",
-            "If it is always the same node, check that machine for a slow disk, CPU or network, \
-             and for process restarts.",
-            "If all leaders fail in turn, see AndeRoundChurn.",
+            "Find the skipped proposers in the logs. If it is always the same node, check that \
+             machine for a slow disk, CPU or network, and for process restarts.",
+            "Check whether the machines are overloaded: compare their CPU usage with \
+             `ande_evm_txpool_pending`.",
+            "If the network is slow, raise `consensus.propose_timeout_ms` on all validators.",
         ],
         hides: &[],
-        case: Case {
-            set: &[(
-                "ande_consensus_leader_failures_total{job=\"sequencer\",instance=\"node-1\"}",
-                "0x20 1+1x180",
-            )],
-            down: &[],
-            at: "10m",
-            fires: &[&[]],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeRoundStuck",
-        severity: Ticket,
-        expr: "ande_consensus_round >= 4",
-        hold: "15s",
-        summary: "{{ $labels.instance }} is in round 4 or later of one height",
-        meaning: "Four proposers in a row failed to get a block certified at this height.",
-        look: &["curl -s $OPS/status | jq .consensus", "grep 'not voting for' $LOG | tail -n 20"],
-        act: &[
-            "Follow the steps of AndeChainStalled, which fires next if the rounds keep failing.",
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_consensus_timeout_events_total{job=\"sequencer\",instance=\"node-1\"}",
+                    "0x20 3+3x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[&[]],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_consensus_leader_failures_total{job=\"sequencer\",instance=\"node-1\"}",
+                    "0x20 1+1x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[&[]],
+                also: &[],
+            },
         ],
-        hides: &[],
-        case: Case {
-            set: &[("ande_consensus_round{job=\"sequencer\",instance=\"node-4\"}", "0x20 5x180")],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        },
     },
     Alert {
         name: "AndeEquivocation",
@@ -305,7 +257,7 @@ pub(super) const ALERTS: &[Alert] = &[
              submissions.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_consensus_equivocations_total{job=\"sequencer\",instance=\"node-4\"}",
                 "0x30 1x170",
@@ -314,7 +266,7 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "10m",
             fires: &[NODE_4],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeNodeIsolated",
@@ -332,14 +284,14 @@ pub(super) const ALERTS: &[Alert] = &[
             "Check that the validator's registered endpoint leads to this node: `cast call \
              $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1`.",
         ],
-        hides: &["AndeNodeStuck", "AndeNodeBehind", "AndeFewPeers"],
-        case: Case {
+        hides: &["AndeNodeStuck"],
+        cases: &[Case {
             set: &[("ande_p2p_peers_count{job=\"sequencer\",instance=\"node-4\"}", "3x20 0x180")],
             down: &[],
             at: "10m",
             fires: &[NODE_4],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeBlocksRefused",
@@ -352,16 +304,20 @@ pub(super) const ALERTS: &[Alert] = &[
         meaning: "The chain is advancing and the node follows it, but the node finds most proposed \
                   blocks invalid or cannot validate them in time. It looks healthy but does not \
                   count toward the quorum.",
-        look: &["grep 'not voting for' $LOG | tail -n 10", "curl -s $OPS/readyz"],
+        look: &[
+            "grep 'not voting for' $LOG | tail -n 10",
+            "curl -s $OPS/readyz",
+            "promtool query instant $PROM 'count by (version, git_sha, instance) (ande_build_info)'",
+        ],
         act: &[
             "Find the reason in the log. Common causes are a wrong clock (AndeClockSkew), forced \
              transactions that the node's L1 endpoints do not show (AndeSettlementEndpoints), and \
              a slow [execution client](../operators/execution-client.md).",
             "If all nodes reject a similar share of blocks, some proposers are at fault. Compare \
-             their versions (AndeVersionsDiffer).",
+             their versions.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_consensus_refusals_total{job=\"sequencer\",instance=\"node-4\"}",
                 "0+4x200",
@@ -370,140 +326,66 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "20m",
             fires: &[NODE_4],
             also: &[],
-        },
-    },
-    Alert {
-        name: "AndeFewPeers",
-        severity: Ticket,
-        expr: "ande_p2p_peers_count < 0.9 * (ande_consensus_active_validators - 1) \
-               and ande_consensus_is_validator == 1",
-        hold: "5m",
-        summary: "{{ $labels.instance }} is disconnected from more than 10 % of the validators",
-        meaning: "Other peers still relay the missing validators' votes, but with added latency, \
-                  and each further failure has a larger effect.",
-        look: &["curl -s $OPS/status | jq '.peers[] | {id, endpoint, connected}'"],
-        act: &[
-            "Check whether the disconnected validators are down.",
-            "If they are up, check that this machine can reach their consensus ports.",
-        ],
-        hides: &[],
-        case: Case {
-            set: &[("ande_p2p_peers_count{job=\"sequencer\",instance=\"node-4\"}", "2x200")],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeNoFaultTolerance",
-        severity: Ticket,
-        expr: "ande:validators:tolerated == 0",
-        hold: "5m",
-        summary: "the validator set has no fault tolerance",
-        meaning: "The loss of a single node stalls the chain. This happens with fewer than four \
-                  validators of equal weight, or when one validator holds a third of the voting \
-                  weight.",
-        look: &[
-            "curl -s $OPS/status | jq '.fault_tolerance, .consensus.validators'",
-            "cast call $CONSENSUS 'getActiveValidators()(address[])' --rpc-url $L1",
-        ],
-        act: &["Register more validators. Of `n` validators with equal weight, `(n - 1) / 3` may \
-                fail, rounded down."],
-        hides: &[],
-        case: Case {
-            set: &[("ande_consensus_fault_tolerance", "0x200")],
-            down: &[],
-            at: "10m",
-            fires: &[&[]],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeCommitteeShrank",
-        severity: Ticket,
-        expr: "max(ande_consensus_active_validators) < max(ande_consensus_active_validators offset 10m)",
-        hold: "0s",
-        summary: "the validator set is smaller than ten minutes ago",
-        meaning: "Validators left the set at an epoch boundary because they exited, stayed in jail \
-                  for too long, or were slashed.",
-        look: &[
-            "cast call $CONSENSUS 'getActiveValidators()(address[])' --rpc-url $L1",
-            "promtool query instant $PROM 'ande_l1_validators'",
-        ],
-        act: &[
-            "If the change was not planned, find out which validators left and why.",
-            "Check how many failures the remaining set tolerates. See AndeNoFaultTolerance.",
-        ],
-        hides: &[],
-        case: Case {
-            set: &[("ande_consensus_active_validators", "4x60 3x140")],
-            down: &[],
-            at: "20m",
-            fires: &[&[]],
-            also: &[],
-        },
-    },
-    Alert {
-        name: "AndeLeftCommittee",
-        severity: Ticket,
-        expr: "ande_consensus_is_validator == 0 and ande_consensus_is_validator offset 10m == 1 \
-               unless ande_signer_standby == 1 unless ande_signer_down == 1",
-        hold: "1m",
-        summary: "{{ $labels.instance }} has left the validator set",
-        meaning: "The node still follows the chain but does not vote.",
-        look: &[
-            "cast call $CONSENSUS 'isActiveSigner(address)(bool)' $SIGNER --rpc-url $L1",
-            "curl -s $OPS/status | jq .node.signer",
-        ],
-        act: &[
-            "If the validator did not exit on purpose, look up its status in the contract: `cast call $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1`.",
-        ],
-        hides: &[],
-        case: Case {
-            set: &[(
-                "ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}",
-                "1x60 0x140",
-            )],
-            down: &[],
-            at: "20m",
-            fires: &[NODE_4],
-            also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeTransactionsStuck",
         severity: Ticket,
-        expr: "min_over_time(ande_evm_txpool_pending[5m]) > 0 \
+        expr: "(min_over_time(ande_evm_txpool_pending[5m]) > 0 \
                and increase(ande_evm_transactions_total[5m]) == 0 \
-               and changes(ande_chain_block_height[5m]) > 0",
+               and changes(ande_chain_block_height[5m]) > 0) \
+               or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9",
         hold: "1m",
-        summary: "{{ $labels.instance }} has pending transactions that no block includes",
+        summary: "blocks do not take the transactions in the mempool of {{ $labels.instance }}",
         meaning: "The chain produces empty blocks although this node's mempool has executable \
-                  transactions.",
+                  transactions, or the mempool is more than 90 % full. A full mempool evicts the \
+                  cheapest transactions.",
         look: &[
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'sum by (reason) (ande_pool_dropped_total)'",
             "promtool query instant $PROM 'increase(ande_gossip_dropped_total[5m])'",
             "grep 'found no valid order' $LOG | tail",
+            "promtool query instant $PROM 'ande_block_limit_bytes'",
         ],
         act: &[
-            "Check whether the other nodes have pending transactions too.",
-            "If only this node has them, its gossip does not reach the other nodes. See \
-             AndeFewPeers and AndePeerRequestsFail.",
+            "If blocks are full, demand exceeds the block capacity. Fees rise until demand falls.",
+            "If `ande_block_limit_bytes` has fallen, search the log for \
+             `limiting the size of the next blocks`, which means that CPUs or network links are \
+             too slow. Without that line, either batches are waiting for L1 or the first round has \
+             failed.",
+            "If only this node has pending transactions, its gossip does not reach the other \
+             nodes. Check its peers in `/status`, and `ande_peer_requests_total` on the other \
+             nodes. The outcome `refused` means that the caller is not a registered validator, \
+             that its clock is off, or that it signs with the wrong key.",
             "With fees on, transactions wait while the floor is above their tip. `ande fees` shows \
              the floor.",
+            "A large number of queued transactions points to a client that leaves nonce gaps.",
         ],
         hides: &[],
-        case: Case {
-            set: &[
-                ("ande_evm_txpool_pending{job=\"sequencer\",instance=\"node-4\"}", "9x200"),
-                ("ande_evm_transactions_total{job=\"sequencer\",instance=\"node-4\"}", "50x200"),
-            ],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        },
+        cases: &[
+            Case {
+                set: &[
+                    ("ande_evm_txpool_pending{job=\"sequencer\",instance=\"node-4\"}", "9x200"),
+                    (
+                        "ande_evm_transactions_total{job=\"sequencer\",instance=\"node-4\"}",
+                        "50x200",
+                    ),
+                ],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "l2_batcher_queue_depth{job=\"sequencer\",instance=\"node-4\"}",
+                    "19000x200",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+        ],
     },
 ];

@@ -29,7 +29,7 @@ pub(super) const ALERTS: &[Alert] = &[
              forks](../chain-owners/hard-forks.md).",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_fork_unready_timestamp_seconds{job=\"sequencer\",instance=\"node-1\",validator=\"node-4\"}",
                 "500000x40",
@@ -38,7 +38,7 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "5m",
             fires: &[&[("validator", "node-4")]],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeStopsAtFork",
@@ -60,7 +60,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "Restart the node. It catches up automatically.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_fork_stop_timestamp_seconds{job=\"sequencer\",instance=\"node-4\"}",
                 "80000x40",
@@ -69,6 +69,6 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "5m",
             fires: &[&[("job", "sequencer"), ("instance", "node-4")]],
             also: &[],
-        },
+        }],
     },
 ];

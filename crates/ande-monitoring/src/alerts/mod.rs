@@ -1,4 +1,7 @@
 //! The alerts.
+//!
+//! A condition gets an alert only if a person must act on it. Conditions that the same person
+//! handles with the same runbook share an alert. Early warnings belong on the dashboards.
 
 mod attesters;
 mod bridge;
@@ -7,7 +10,6 @@ mod edge;
 mod fees;
 mod forks;
 mod nodes;
-mod security;
 mod settlement;
 mod signer;
 
@@ -23,11 +25,10 @@ pub const ALERTS: &[(&str, &[Alert])] = &[
     ("fees", fees::ALERTS),
     ("bridge", bridge::ALERTS),
     ("attesters", attesters::ALERTS),
-    ("security", security::ALERTS),
     ("edge", edge::ALERTS),
 ];
 
-/// All of them.
+/// Returns the alerts of all groups.
 pub(crate) fn all() -> impl Iterator<Item = &'static Alert> {
     ALERTS.iter().flat_map(|(_, alerts)| *alerts)
 }

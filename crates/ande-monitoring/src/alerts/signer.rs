@@ -33,8 +33,8 @@ pub(super) const ALERTS: &[Alert] = &[
             "If the signer's machine is lost, [rotate to a new key](../validators/rotate-keys.md). \
              Never run a second [signer](../validators/remote-signer.md) with the same key.",
         ],
-        hides: &["AndeQuorumAtRisk", "AndeLeaderChurn"],
-        case: Case {
+        hides: &["AndeQuorumAtRisk", "AndeRoundChurn"],
+        cases: &[Case {
             set: &[
                 ("ande_signer_down{job=\"sequencer\",instance=\"node-4\"}", "0x20 1x180"),
                 (
@@ -47,7 +47,7 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "10m",
             fires: &[NODE_4],
             also: &[],
-        },
+        }],
     },
     Alert {
         name: "AndeSignerRejects",
@@ -66,14 +66,14 @@ pub(super) const ALERTS: &[Alert] = &[
         act: &[
             "Read the reasons in `journalctl -u ande-signer` on the signer's machine.",
             "If the node is behind the heights that the validator has voted for, let it catch up. \
-             See AndeNodeBehind.",
+             See AndeNodeStuck.",
             "If the node keeps requesting conflicting votes, it has a bug or an intruder. Keep \
              both logs, and stop the node so that a standby can take over.",
             "Never delete the signer's [slashing protection](../validators/slashing-protection.md) \
              files to end the rejections.",
         ],
         hides: &[],
-        case: Case {
+        cases: &[Case {
             set: &[(
                 "ande_signer_rejections_total{job=\"sequencer\",instance=\"node-4\"}",
                 "0+1x200",
@@ -82,6 +82,6 @@ pub(super) const ALERTS: &[Alert] = &[
             at: "10m",
             fires: &[NODE_4],
             also: &[],
-        },
+        }],
     },
 ];

@@ -180,14 +180,6 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     )],
                 ),
                 lines(
-                    "Senders verified with hints",
-                    "ops",
-                    &[q(
-                        "rate(ande_gossip_confirmed_total{instance=~\"$instance\"}[$__rate_interval])",
-                        "{{instance}}",
-                    )],
-                ),
-                lines(
                     "Mempool transactions",
                     "none",
                     &[

@@ -180,15 +180,6 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("ande_node_draining{instance=~\"$instance\"}", "{{instance}}")],
                 ),
                 table("Versions", &[q("ande_build_info{instance=~\"$instance\"}", "{{instance}}")]),
-                table(
-                    "Cryptographic backends",
-                    &[q("ande_crypto_backend_info{instance=~\"$instance\"}", "{{instance}}")],
-                ),
-                lines(
-                    "SIMD cryptography mismatches since startup",
-                    "none",
-                    &[q("ande_crypto_mismatches_total{instance=~\"$instance\"}", "{{instance}}")],
-                ),
             ],
         },
         Row {

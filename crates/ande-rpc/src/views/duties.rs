@@ -118,7 +118,7 @@ pub(super) fn transactions(context: &Context, batch: Option<&str>, problems: &mu
     let pool = services.ingress.status();
     if pool.pending + pool.queued >= services.info.pool_capacity {
         let what = "the mempool is full, and rejects transactions that cannot evict another";
-        problems.add(Check::Mempool, what, "see docs/runbooks/AndePoolNearlyFull.md");
+        problems.add(Check::Mempool, what, "see docs/runbooks/AndeTransactionsStuck.md");
     }
     let Some(closed) = services.ingress.closed() else { return };
     let mut what = format!("this node rejects every transaction: {closed}");
@@ -167,7 +167,7 @@ pub(super) fn settlement(context: &Context, problems: &mut Problems) {
     }
     for limit in l1.endpoints.iter().filter_map(|endpoint| endpoint.size_limit.as_ref()) {
         let what = "an L1 endpoint rejects large transactions";
-        let remedy = "see docs/runbooks/AndeSettlementSizeLimit.md";
+        let remedy = "see docs/runbooks/AndeSettlementEndpoints.md";
         problems.add_caused(check, what, &limit.with_remedy(), remedy);
     }
 }
