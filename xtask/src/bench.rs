@@ -1,4 +1,4 @@
-//! `cargo xtask bench`: builds everything for release and becomes the measuring program.
+//! `cargo xtask bench`: builds the node and `ande-bench` for release, and runs `ande-bench`.
 
 use std::{ffi::OsString, process::ExitCode};
 
@@ -13,7 +13,7 @@ pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
     setup::benchmarks()?;
     let mut build = cargo();
     build.args(["build", "--release"]);
-    for package in ["ande-node", "ande-signer", "ande-cli", "ande-bench"] {
+    for package in ["ande-node", "ande-cli", "ande-bench"] {
         build.args(["--package", package]);
     }
     build.args(["--features", "ande-node/packaged,ande-bench/jemalloc"]);

@@ -1,16 +1,13 @@
-//! Does what the command line asks for.
+//! Runs the benchmark that the command line selects.
 
 use std::{process::ExitCode, time::Instant};
 
 use clap::Parser as _;
 use eyre::Result;
 
-use crate::{
-    blob_space, compare, contracts, data, failover, fees, followers, options::Options, overload,
-    serial, sets, signers, soak, states, virtual_time,
-};
+use crate::{compare, contracts, data, failover, options::Options, overload, sets, soak, states};
 
-/// Parses the command line, measures, and gives the exit code.
+/// Parses the command line, measures, and returns the exit code.
 pub(crate) fn main() -> ExitCode {
     let options = Options::parse();
     ande_http_client::install_tls();
@@ -41,20 +38,8 @@ async fn run(options: &Options) -> Result<()> {
         soak::run(options, minutes, dir.path(), &say).await
     } else if let Some(times) = options.failover {
         failover::run(options, times, dir.path(), &say).await
-    } else if !options.followers.is_empty() {
-        followers::run(options, &options.followers, dir.path(), &say).await
-    } else if options.virtual_time {
-        virtual_time::run(options, dir.path(), &say).await
     } else if !options.sets.is_empty() {
         sets::run(options, dir.path(), &say).await
-    } else if let Some(minutes) = options.blobs {
-        blob_space::run(options, minutes, dir.path(), &say).await
-    } else if let Some(seconds) = options.serial {
-        serial::run(options, seconds, dir.path(), &say).await
-    } else if let Some(rounds) = options.fees {
-        fees::run(options, rounds, dir.path(), &say).await
-    } else if let Some(rounds) = options.signers {
-        signers::run(options, rounds, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

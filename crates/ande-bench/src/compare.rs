@@ -15,36 +15,19 @@ use crate::{
     drive::{Drive, Outcome, drive},
     options::Options,
     process::{Usage, load_average},
-    recovery_rate::recovery_rate,
     report::{Report, Row},
-    request_rate::request_rate,
     signed::{Sender, Work, sign_all, sign_move},
     target::{Kind, Target},
     token,
 };
 
-/// Transactions before the clock starts, enough for blobs also when they fall into three batches. With its first blob the
-/// settlement chain loads a setup and stands still for seconds.
+/// Transactions that are sent before the clock starts. They need a blob even if they fall into three
+/// batches, because L1 stalls for seconds when its first blob makes it load the KZG setup.
 const WARM_UP: usize = 4_000;
-/// Time of each measurement of the signature bound.
-const PROBE: Duration = Duration::from_secs(2);
 
 /// Measures anvil, one node and a cluster with the same load, one after the other.
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
     let mut report = Report { load_before: load_average()?, ..Report::default() };
-
-    say("measuring signature recovery");
-    let mut probe = vec![Sender { key: account_key(0)?, nonce: 0 }];
-    let sample = sign_all(&mut probe, L2_CHAIN_ID, Work::Transfer, 2_000, 0)?;
-    report.recover_one = recovery_rate(&sample, 1, PROBE)?;
-    report.requests = request_rate(&sample, options.connections, PROBE).await?;
-    let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let mut before = recovery_rate(&sample, cores, PROBE)?;
-    // The machine is not equally fast all the time.
-    let mut bound = || -> Result<f64> {
-        let after = recovery_rate(&sample, cores, PROBE)?;
-        Ok((std::mem::replace(&mut before, after) + after) / 2.0)
-    };
 
     let works: &[bool] = if options.transfers_only { &[false] } else { &[false, true] };
     for token in works {
@@ -60,7 +43,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
                 let outcome =
                     measure(&target, &plan, options, *token, options.transactions()).await;
                 target.stop().await?;
-                report.rows.push(Row::new(&name, what, batch, None, bound()?, &outcome?)?);
+                report.rows.push(Row::new(&name, what, batch, None, &outcome?)?);
             }
         }
     }
@@ -86,22 +69,22 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
         report.settled_after_ms = Some(time.as_millis());
         report.settling_us = Some(cpu.as_secs_f64() * 1e6 / count as f64);
         report.memory_growth_percent = outcome.memory_growth;
-        report.rows.push(Row::new(&name, "transfer", batch, Some(rate), bound()?, &outcome)?);
+        report.rows.push(Row::new(&name, "transfer", batch, Some(rate), &outcome)?);
     }
     report.block_time = options.block_time();
     report.load_after = load_average()?;
     options.print(&report)
 }
 
-/// The time until all blocks are posted, and the processor time of the nodes meanwhile.
+/// Returns the time until all blocks are posted, and the nodes' CPU time meanwhile.
 async fn left_to_post(target: &Target) -> Result<(Duration, Duration)> {
     let before = Usage::of_all(&target.pids())?.cpu;
     let time = target.settled().await?;
     Ok((time, Usage::of_all(&target.pids())?.cpu.saturating_sub(before)))
 }
 
-/// Signs so many transactions, sends them, and says what came of it.
-pub(crate) async fn measure(
+/// Signs and sends `count` transactions, and returns the outcome.
+async fn measure(
     target: &Target,
     plan: &Drive,
     options: &Options,
@@ -122,7 +105,7 @@ pub(crate) async fn measure(
     drive(plan, Arc::new(transactions)).await?.without_refusals()
 }
 
-/// Has some transfers certified and posted; gives their senders.
+/// Sends some transfers, waits until they are posted, and returns their senders.
 pub(crate) async fn warm_up(
     target: &Target,
     plan: &Drive,
@@ -135,7 +118,7 @@ pub(crate) async fn warm_up(
     Ok(senders)
 }
 
-/// Creates the token that is moved.
+/// Deploys the token of the token transfers.
 async fn deploy_token(target: &Target) -> Result<Address> {
     let endpoint = *target.endpoints()?.first().wrap_err("no endpoint")?;
     let provider = ProviderBuilder::new()
@@ -148,14 +131,14 @@ async fn deploy_token(target: &Target) -> Result<Address> {
     receipt.contract_address.wrap_err("the token was not created")
 }
 
-/// Tokens for every account, from the one that created them.
+/// Signs transfers that give every account tokens from the deployer's balance.
 fn share_out(senders: &mut [Sender], token: Address) -> Result<Vec<SignedTransaction>> {
     let accounts: Vec<Address> = senders.iter().map(|sender| sender.key.address()).collect();
     let owner = senders.first_mut().wrap_err("no account")?;
     accounts.iter().map(|to| sign_move(owner, L2_CHAIN_ID, token, *to, 1_000_000)).collect()
 }
 
-/// What is compared.
+/// Returns the targets to compare.
 fn kinds(options: &Options) -> Vec<Kind> {
     let anvil = (!options.without_anvil).then_some(Kind::Anvil);
     let nodes = BTreeSet::from([1, options.validators]);

@@ -37,13 +37,7 @@ const STEADY_REQUESTS: u32 = 200;
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --soak 10 --final-after 900 --node-config evm.proof_blocks=1\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
-                  cargo xtask bench --followers 0,5,50 --block-time-ms 1000\n  \
-                  cargo xtask bench --blobs 10 --validators 1 --rate 1820 --block-time-ms 1000\n  \
-                  cargo xtask bench --serial 60 --rate 2000 --block-time-ms 2000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
-                  cargo xtask bench --sets 4,8,16,32,64,100 --virtual-time\n  \
-                  cargo xtask bench --fees 4\n  \
-                  cargo xtask bench --signers\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
 )]
 pub(crate) struct Options {
@@ -56,40 +50,39 @@ pub(crate) struct Options {
     /// Validators of the cluster.
     #[arg(long, default_value_t = 4)]
     pub(crate) validators: usize,
-    /// Time between blocks, milliseconds [default: 200 for the contract benchmark and --signers,
-    /// otherwise 500].
+    /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
     #[arg(long)]
     pub(crate) block_time_ms: Option<u64>,
     /// Maximum blobs per batch, which determines the maximum block size [default: the highest value
     /// for the contract benchmark, otherwise that of the nodes].
-    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs"])]
+    #[arg(long, value_parser = clap::value_parser!(u8).range(0..=ande_batch_codec::MAX_BLOBS as i64), conflicts_with_all = ["start", "soak", "overload", "failover", "data", "sets"])]
     max_blobs: Option<u8>,
     /// A key of the nodes' configuration, such as `evm.proof_blocks=1`; may be repeated.
-    #[arg(long = "node-config", value_name = "KEY=VALUE", value_parser = variable, conflicts_with_all = ["failover", "data", "virtual_time"])]
+    #[arg(long = "node-config", value_name = "KEY=VALUE", value_parser = variable, conflicts_with_all = ["failover", "data"])]
     settings: Vec<(String, String)>,
-    /// L1 blocks until finality. 900 matches Ethereum, or 180 with --blobs, whose L1 blocks are slower.
-    #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data", "virtual_time"])]
+    /// L1 blocks until finality. 900 matches Ethereum.
+    #[arg(long, value_name = "BLOCKS", default_value_t = L1_FINAL_AFTER, value_parser = clap::value_parser!(u16).range(i64::from(L1_FINAL_AFTER)..=1_000), conflicts_with_all = ["start", "failover", "data"])]
     pub(crate) final_after: u16,
     /// Run only the transfer benchmark: bursts of ETH and token transfers, and then a steady load.
     /// --transfers-only, --sustained, --rate, --percent and --percent-of-anvil also select it.
-    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees", "signers"])]
+    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "failover", "data", "sets"])]
     transfers: bool,
     /// Seconds of steady load in the transfer benchmark, where 0 skips it, and in --start [default: 60].
     #[arg(long)]
     sustained: Option<u64>,
-    /// Transactions per second of the steady load [default: 200 for --signers, otherwise 5000].
+    /// Transactions per second of the steady load [default: 5000].
     #[arg(long)]
     rate: Option<u32>,
     /// Instead of --rate: this percentage of the cluster's throughput in its last burst.
-    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with_all = ["rate", "soak", "blobs"])]
+    #[arg(long, value_parser = clap::value_parser!(u16).range(1..=100), conflicts_with_all = ["rate", "soak"])]
     pub(crate) percent: Option<u16>,
     /// Instead of --rate: this percentage of anvil's throughput in its last burst.
-    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["rate", "percent", "without_anvil", "soak", "blobs"])]
+    #[arg(long, value_name = "PERCENT", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["rate", "percent", "without_anvil", "soak"])]
     pub(crate) percent_of_anvil: Option<u16>,
     /// Number of sender accounts.
     #[arg(long, default_value_t = 1_000, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
     pub(crate) senders: usize,
-    /// Transactions per request, each number in turn; the contracts, the steady load and --fees use the last, --soak the first.
+    /// Transactions per request, each number in turn; the contracts and the steady load use the last, --soak the first.
     #[arg(long, value_delimiter = ',', default_values_t = [1, 100])]
     pub(crate) batch: Vec<usize>,
     /// Open connections; batches of requests use at most 64.
@@ -114,40 +107,16 @@ pub(crate) struct Options {
     /// chain's capacity.
     #[arg(long, conflicts_with_all = ["start", "soak"])]
     pub(crate) overload: bool,
-    /// Run only the follower benchmark: the validators' CPU time and the lag with this many followers.
-    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', conflicts_with_all = ["start", "soak", "overload"])]
-    pub(crate) followers: Vec<usize>,
     /// Run only the failover benchmark: the longest time without a block when the leader of three nodes
-    /// is killed, stopped, frozen, partitioned or hands over, this many times each. Also measures etcd
-    /// if it is installed.
-    #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers"])]
+    /// is killed, stopped, frozen, partitioned or hands over, this many times each.
+    #[arg(long, value_name = "TIMES", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload"])]
     pub(crate) failover: Option<u16>,
     /// Run only the batch size benchmark: bytes, blobs, fees and time, beside OP Stack span batches.
-    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "followers", "failover"])]
+    #[arg(long, conflicts_with_all = ["start", "soak", "overload", "failover"])]
     pub(crate) data: bool,
     /// Run only the validator set benchmark: the cost of a block per validator, for these set sizes.
-    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data"])]
+    #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "failover", "data"])]
     pub(crate) sets: Vec<u16>,
-    /// With --sets: run the consensus code on a simulated network instead of real processes.
-    #[arg(long, requires = "sets")]
-    pub(crate) virtual_time: bool,
-    /// With --virtual-time: cores of each validator.
-    #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..), requires = "virtual_time")]
-    pub(crate) cores: u8,
-    /// Run only the blob benchmark: steady load for this many minutes, on an L1 with Ethereum's blob capacity.
-    #[arg(long, value_name = "MINUTES", value_parser = clap::value_parser!(u16).range(1..=60), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets"])]
-    pub(crate) blobs: Option<u16>,
-    /// Run only the serial-time benchmark: steady load for this many seconds, measured on one validator
-    /// that has CPU priority over all other processes.
-    #[arg(long, value_name = "SECONDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "percent", "percent_of_anvil"])]
-    pub(crate) serial: Option<u16>,
-    /// Run only the fee benchmark: this many bursts each on chains with and without fees, alternating.
-    #[arg(long, value_name = "ROUNDS", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "percent", "percent_of_anvil"])]
-    pub(crate) fees: Option<u16>,
-    /// Run only the signer benchmark: the latency of four validators with local keys and with two
-    /// remote signers, alternating for this many rounds [default: 10].
-    #[arg(long, value_name = "ROUNDS", num_args = 0..=1, default_missing_value = "10", value_parser = clap::value_parser!(u16).range(1..), conflicts_with_all = ["start", "soak", "overload", "followers", "failover", "data", "sets", "blobs", "serial", "fees", "percent", "percent_of_anvil", "validators"])]
-    pub(crate) signers: Option<u16>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,
@@ -178,11 +147,7 @@ fn variable_name(key: &str) -> String {
 impl Options {
     /// Time between blocks.
     pub(crate) fn block_time(&self) -> Duration {
-        Duration::from_millis(self.block_time_ms.unwrap_or(if self.signers.is_some() {
-            200
-        } else {
-            500
-        }))
+        Duration::from_millis(self.block_time_ms.unwrap_or(500))
     }
 
     /// Transactions of each burst of transfers.
@@ -197,7 +162,7 @@ impl Options {
 
     /// Transactions per second of the steady load.
     pub(crate) fn rate(&self) -> u32 {
-        self.rate.unwrap_or(if self.signers.is_some() { 200 } else { 5_000 })
+        self.rate.unwrap_or(5_000)
     }
 
     /// Whether an option selects the transfer benchmark instead of the contract benchmark.

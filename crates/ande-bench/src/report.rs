@@ -1,4 +1,4 @@
-//! The figures, for people and for programs.
+//! The figures of the transfer benchmark, as tables and as JSON.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
@@ -19,17 +19,12 @@ pub(crate) fn median(values: impl Iterator<Item = f64>) -> f64 {
 pub(crate) struct Row {
     /// What was measured.
     pub(crate) target: String,
-    /// Nodes on this machine, each of which finds out who signed every transaction.
-    pub(crate) nodes: usize,
     /// Kind of transactions.
     pub(crate) work: String,
     /// Transactions per request.
     pub(crate) batch: usize,
     /// Rate that was asked for, transactions per second.
     pub(crate) rate: Option<u32>,
-    /// Sender recoveries per second of all cores, one at a time with libsecp256k1, the mean of just
-    /// before and just after. Several nodes would share it.
-    pub(crate) signature_bound: f64,
     /// Transactions in blocks.
     pub(crate) transactions: usize,
     /// Transactions in blocks per second.
@@ -38,15 +33,15 @@ pub(crate) struct Row {
     pub(crate) intake_per_second: f64,
     /// Median time from sending to the certified block, milliseconds.
     pub(crate) p50_ms: u128,
-    /// 99th percentile of it.
+    /// 99th percentile of the same time, milliseconds.
     pub(crate) p99_ms: u128,
     /// CPU time of all processes per transaction, microseconds.
     pub(crate) cpu_us: f64,
-    /// Parts of it by stage; nothing for processes whose threads do not tell.
+    /// That CPU time by stage. It is empty for anvil, whose thread names show no stage.
     pub(crate) stages_us: BTreeMap<&'static str, f64>,
-    /// Time on the clock per transaction of each step of a block, microseconds.
+    /// Wall time per transaction of each step of a block, microseconds.
     pub(crate) steps_us: BTreeMap<&'static str, f64>,
-    /// The same without what more cores could save.
+    /// The part of that wall time that more cores cannot shorten.
     pub(crate) serial_us: BTreeMap<&'static str, f64>,
     /// CPU time of the load generator per transaction, microseconds.
     pub(crate) own_cpu_us: f64,
@@ -59,27 +54,24 @@ pub(crate) struct Row {
 }
 
 impl Row {
-    /// A row of the table.
+    /// Summarises an outcome.
     ///
     /// # Errors
-    /// When nothing was measured.
+    /// No transaction was included in a block.
     pub(crate) fn new(
         target: &str,
         work: &str,
         batch: usize,
         rate: Option<u32>,
-        signature_bound: f64,
         outcome: &Outcome,
     ) -> Result<Self> {
         eyre::ensure!(outcome.included > 0, "{target}: no transaction got into a block");
         let per = |time| outcome.micros_per_transaction(time);
         Ok(Self {
             target: target.into(),
-            nodes: outcome.nodes,
             work: work.into(),
             batch,
             rate,
-            signature_bound,
             transactions: outcome.included,
             per_second: outcome.per_second(),
             intake_per_second: outcome.intake,
@@ -97,25 +89,20 @@ impl Row {
     }
 }
 
-/// Everything of one run.
+/// The results of one run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Report {
     /// Load average before.
     pub(crate) load_before: f64,
     /// Load average after.
     pub(crate) load_after: f64,
-    /// Sender recoveries per second of one core, at the start.
-    pub(crate) recover_one: f64,
-    /// Requests per second with one transaction each that are sent and answered when nobody looks
-    /// at them, at the start.
-    pub(crate) requests: f64,
     /// Time between blocks of our nodes.
     pub(crate) block_time: Duration,
-    /// From the last block of the steady load until the settlement chain accepted all of it.
+    /// Time from the last block of the steady load until L1 accepted all its blocks.
     pub(crate) settled_after_ms: Option<u128>,
-    /// Processor time of the nodes meanwhile, for each transaction of that load. Its row leaves it out.
+    /// The nodes' CPU time during that wait, per transaction. The steady load's row excludes it.
     pub(crate) settling_us: Option<f64>,
-    /// Of the nodes under the steady load.
+    /// Growth of the nodes' memory under the steady load.
     pub(crate) memory_growth_percent: Option<Growth>,
     /// Measurements in their order.
     pub(crate) rows: Vec<Row>,
@@ -124,16 +111,10 @@ pub(crate) struct Report {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "load average {:.2} before, {:.2} after", self.load_before, self.load_after)?;
+        writeln!(f, "block time {} ms", self.block_time.as_millis())?;
         writeln!(
             f,
-            "signature bound of one core {:.0}/s; request bound {:.0}/s; block time {} ms",
-            self.recover_one,
-            self.requests,
-            self.block_time.as_millis()
-        )?;
-        writeln!(
-            f,
-            "\n{:<14} {:<9} {:>5} {:>7} {:>8} {:>9} {:>7} {:>7} {:>9} {:>9} {:>11} {:>7} {:>7} {:>8}",
+            "\n{:<14} {:<9} {:>5} {:>7} {:>8} {:>9} {:>7} {:>7} {:>9} {:>9} {:>11} {:>8}",
             "target",
             "work",
             "batch",
@@ -145,8 +126,6 @@ impl fmt::Display for Report {
             "us/tx",
             "load us",
             "MiB",
-            "bound/s",
-            "of sig",
             "x anvil"
         )?;
         for row in &self.rows {
@@ -162,7 +141,7 @@ impl fmt::Display for Report {
                 });
             writeln!(
                 f,
-                "{:<14} {:<9} {:>5} {:>7} {:>8.0} {:>9.0} {:>7} {:>7} {:>9.1} {:>9.1} {:>11} {:>7.0} {:>7.2} {:>8}",
+                "{:<14} {:<9} {:>5} {:>7} {:>8.0} {:>9.0} {:>7} {:>7} {:>9.1} {:>9.1} {:>11} {:>8}",
                 row.target,
                 row.work,
                 row.batch,
@@ -174,8 +153,6 @@ impl fmt::Display for Report {
                 row.cpu_us,
                 row.own_cpu_us,
                 format!("{}-{}", row.memory_before_mib, row.memory_after_mib),
-                row.signature_bound,
-                row.per_second * row.nodes as f64 / row.signature_bound,
                 yardstick
             )?;
         }
@@ -196,7 +173,7 @@ impl fmt::Display for Report {
 }
 
 impl Report {
-    /// So many percent of the transfers per second that a target took in its last burst.
+    /// Returns a percentage of the transfers per second of a target's last burst.
     pub(crate) fn part_of_burst(&self, target: &str, percent: u16) -> Option<u32> {
         let burst = self.rows.iter().rfind(|row| row.target == target && row.work == "transfer")?;
         Some((burst.per_second * f64::from(percent) / 100.0).ceil() as u32)

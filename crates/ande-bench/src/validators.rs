@@ -1,4 +1,4 @@
-//! Validators that no contract names.
+//! A validator set for chains without contracts.
 
 use alloy_primitives::{B256, keccak256};
 use ande_primitives::{
@@ -7,7 +7,7 @@ use ande_primitives::{
 };
 use eyre::Result;
 
-/// Up to 256 of equal weight: their keys, ascending by address, and their set.
+/// Returns the keys, ascending by address, and the set of up to 256 validators of equal weight.
 pub(crate) fn equal(count: usize) -> Result<(Vec<ValidatorKey>, EpochSet)> {
     let keys = (0..=u8::MAX).take(count).map(|seed| ValidatorKey::from_bytes(&keccak256([seed])));
     let mut keys = keys.collect::<Result<Vec<_>, _>>()?;

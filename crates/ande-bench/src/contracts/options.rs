@@ -30,7 +30,7 @@ impl fmt::Display for Subject {
 }
 
 /// The options that select another benchmark, in which --loads and the options below have no effect.
-pub(crate) const OTHER_BENCHMARKS: [&str; 15] = [
+pub(crate) const OTHER_BENCHMARKS: [&str; 10] = [
     "transfers",
     "transfers_only",
     "sustained",
@@ -38,14 +38,9 @@ pub(crate) const OTHER_BENCHMARKS: [&str; 15] = [
     "percent_of_anvil",
     "start",
     "overload",
-    "followers",
     "failover",
     "data",
     "sets",
-    "blobs",
-    "serial",
-    "fees",
-    "signers",
 ];
 
 /// The options of the default benchmark.

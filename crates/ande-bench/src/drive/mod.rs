@@ -133,7 +133,6 @@ pub(crate) async fn drive(
     let steps = StepTimes::read(&plan.ops_urls).await?.since(steps_before);
     Ok(Outcome {
         steps,
-        nodes: plan.pids.len(),
         included: found.count(),
         refused: sent.refused.load(Ordering::Acquire),
         first_refusal: lock(&sent.first_refusal).take(),

@@ -1,4 +1,4 @@
-//! What came of sending transactions.
+//! The outcome of sending transactions.
 
 use std::time::Duration;
 
@@ -7,16 +7,14 @@ use eyre::{Result, ensure};
 use super::SeenBlock;
 use crate::{growth::Growth, process::Stages, steps::StepTimes};
 
-/// What was sent, and what became of it.
+/// The measurements of one load.
 #[derive(Clone, Debug)]
 pub(crate) struct Outcome {
-    /// Processes that execute.
-    pub(crate) nodes: usize,
     /// Transactions in blocks.
     pub(crate) included: usize,
-    /// Transactions that were refused, with the first reason.
+    /// Transactions that the target rejected.
     pub(crate) refused: usize,
-    /// The first refusal.
+    /// The reason for the first rejection.
     pub(crate) first_refusal: Option<String>,
     /// From the first sending to the last inclusion.
     pub(crate) elapsed: Duration,
@@ -26,22 +24,22 @@ pub(crate) struct Outcome {
     pub(crate) latencies: Vec<Duration>,
     /// CPU time of the processes.
     pub(crate) cpu: Duration,
-    /// That of their threads by what they do.
+    /// CPU time of their threads by stage.
     pub(crate) stages: Stages,
-    /// Of all blocks.
+    /// Time to build, validate and commit all blocks.
     pub(crate) steps: StepTimes,
     /// CPU time of this program.
     pub(crate) own_cpu: Duration,
     /// Memory of the processes before and after.
     pub(crate) memory: (u64, u64),
-    /// How it went in between; none for a short time.
+    /// Growth of that memory, or `None` for a short load.
     pub(crate) memory_growth: Option<Growth>,
     /// Blocks that were made meanwhile.
     pub(crate) blocks: Vec<SeenBlock>,
 }
 
 impl Outcome {
-    /// An error if a transaction was refused.
+    /// Fails if the target rejected a transaction.
     pub(crate) fn without_refusals(self) -> Result<Self> {
         let reason = self.first_refusal.as_deref().unwrap_or_default();
         ensure!(self.refused == 0, "{} transactions were rejected: {reason}", self.refused);
@@ -80,7 +78,7 @@ impl Outcome {
     }
 }
 
-/// The duration that this share of sorted ones does not exceed.
+/// Returns the duration that this share of the sorted durations does not exceed.
 pub(crate) fn percentile(sorted: &[Duration], share: f64) -> Duration {
     let last = sorted.len().saturating_sub(1);
     let index = (share * last as f64).round() as usize;
@@ -96,7 +94,6 @@ mod tests {
         let latencies = (1..=100).map(Duration::from_millis).collect();
         let outcome = Outcome {
             steps: <_>::default(),
-            nodes: 1,
             included: 1000,
             refused: 0,
             first_refusal: None,

@@ -1,4 +1,4 @@
-//! What can happen to a leader.
+//! Faults of the leader.
 
 use std::time::{Duration, Instant};
 
@@ -6,15 +6,15 @@ use eyre::Result;
 
 use super::{
     Row,
-    members::{LIMIT, Leader, Members, System},
+    members::{Leader, Members, TIMEOUT},
     network::{self, Link},
 };
 
-/// Gaps that begin so long after the fault still belong to it.
+/// A gap that begins within this time after a fault counts toward that fault.
 const AFTERMATH: Duration = Duration::from_millis(750);
-/// Blocks of others after which one of our nodes knows how long leaders take, and that one is silent for
-/// too long.
-const KNOWN: usize = 20;
+/// Blocks that a node must see from other leaders to learn their usual timing, by which it detects a
+/// silent leader.
+const WARM_UP_BLOCKS: usize = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Fault {
@@ -26,7 +26,7 @@ enum Fault {
 }
 
 impl Fault {
-    /// Those first after which a node has to get to know the others again.
+    /// The faults that restart a node come first, because a restart resets the learned timing.
     const ALL: [Self; 5] =
         [Self::Killed, Self::Stopped, Self::Frozen, Self::Unplugged, Self::Transferred];
 
@@ -40,18 +40,18 @@ impl Fault {
         }
     }
 
-    async fn strike<S: System>(self, members: &mut Members<S>, leader: &Leader) -> Result<()> {
+    async fn inject(self, members: &mut Members, leader: &Leader) -> Result<()> {
         let process = members.process(leader.index);
         match self {
             Self::Killed => process.kill().await.map(drop),
-            Self::Stopped => process.stop(LIMIT).await.map(drop),
+            Self::Stopped => process.stop(TIMEOUT).await.map(drop),
             Self::Frozen => process.pause(),
             Self::Unplugged => leader.host().set(Link::Unplugged),
-            Self::Transferred => members.system.transfer(leader.host(), &leader.successor).await,
+            Self::Transferred => members.nodes.transfer(leader.host(), &leader.successor).await,
         }
     }
 
-    fn repair<S: System>(self, members: &mut Members<S>, leader: &Leader) -> Result<()> {
+    fn repair(self, members: &mut Members, leader: &Leader) -> Result<()> {
         match self {
             Self::Killed | Self::Stopped => members.restart(leader.index),
             Self::Frozen => members.process(leader.index).resume(),
@@ -61,9 +61,9 @@ impl Fault {
     }
 }
 
-/// The longest time without progress around each fault, so many times each.
-pub(super) async fn measure<S: System>(
-    members: &mut Members<S>,
+/// Injects each fault `times` times, and returns the longest time without a block around each.
+pub(super) async fn measure(
+    members: &mut Members,
     times: u16,
     block_time: Duration,
     say: &dyn Fn(&str),
@@ -76,9 +76,9 @@ pub(super) async fn measure<S: System>(
         let mut gaps = Vec::new();
         for turn in 0..times {
             let mut leader = members.ready().await?;
-            // The second time under another leader: then the first one knows too.
+            // The second warm-up has another leader, so that the first leader learns the timing too.
             if turn < 2 {
-                for _ in 0..KNOWN {
+                for _ in 0..WARM_UP_BLOCKS {
                     members.watch.next(Instant::now()).await?;
                 }
                 leader = members.ready().await?;
@@ -86,11 +86,11 @@ pub(super) async fn measure<S: System>(
             // The faults are spread over the time between two blocks.
             tokio::time::sleep(block_time * u32::from(turn) / u32::from(times)).await;
             let at = Instant::now();
-            fault.strike(members, &leader).await?;
+            fault.inject(members, &leader).await?;
             gaps.push(members.watch.longest_gap(at, at + AFTERMATH).await?);
             fault.repair(members, &leader)?;
         }
-        rows.push(Row::new(S::NAME, fault.name(), &gaps, say));
+        rows.push(Row::new(fault.name(), &gaps, say));
     }
     Ok(rows)
 }

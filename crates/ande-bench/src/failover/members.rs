@@ -1,51 +1,27 @@
-//! Three processes of which one leads.
+//! The processes of three nodes, of which one leads.
 
-use std::{
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use ande_devnet::{Launch, Process, wait_until};
 use eyre::{Result, ensure};
 use reqwest::Client;
 
-use super::{network::Host, watch::Watch};
+use super::{
+    network::Host,
+    nodes::{self, Nodes},
+    watch::Watch,
+};
 
-/// Longest wait for anything.
-pub(super) const LIMIT: Duration = Duration::from_secs(60);
-/// How long a member may take for an answer. One that is frozen must not count as busy for long.
-const ANSWER: Duration = Duration::from_millis(100);
+/// Timeout of every wait.
+pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
+/// Timeout of a status request. It is short so that a frozen node does not delay the polling.
+const REQUEST_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A member as it sees itself.
-#[derive(Clone, Debug)]
-pub(super) struct State {
-    pub(super) id: String,
-    pub(super) leads: bool,
-    /// The progress that it knows of.
-    pub(super) has: u64,
-}
-
-/// What the members are.
-pub(super) trait System: Clone + Send + Sync + 'static {
-    const NAME: &str;
-
-    /// How the member of each host is started; the files are in `dir`.
-    fn launches(&self, dir: &Path) -> Result<Vec<Launch>>;
-
-    /// A number that grows with every block or write, and makes one where that is a client's part.
-    fn progress(&self, http: &Client, host: Host) -> impl Future<Output = Result<u64>> + Send;
-
-    async fn state(&self, http: &Client, host: Host) -> Result<State>;
-
-    /// Asks the leader to let another member lead.
-    async fn transfer(&self, leader: Host, successor: &str) -> Result<()>;
-}
-
-/// Who leads while all is well.
+/// The leader of a healthy cluster.
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
     pub(super) index: usize,
-    /// Another member.
+    /// The signer address of another node.
     pub(super) successor: String,
 }
 
@@ -55,23 +31,23 @@ impl Leader {
     }
 }
 
-/// The members of a system.
+/// The running nodes.
 #[derive(Debug)]
-pub(super) struct Members<S> {
-    pub(super) system: S,
+pub(super) struct Members {
+    pub(super) nodes: Nodes,
     pub(super) watch: Watch,
     http: Client,
     launches: Vec<Launch>,
     processes: Vec<Process>,
 }
 
-impl<S: System> Members<S> {
-    pub(super) fn start(system: S, dir: &Path) -> Result<Self> {
-        let launches = system.launches(dir)?.into_iter().zip(Host::ALL);
+impl Members {
+    pub(super) fn start(nodes: Nodes) -> Result<Self> {
+        let launches = nodes.launches()?.into_iter().zip(Host::ALL);
         let launches: Vec<_> = launches.map(|(launch, host)| host.place(launch)).collect();
         let processes = launches.iter().map(Process::spawn).collect::<Result<_>>()?;
-        let http = Client::builder().no_proxy().timeout(ANSWER).build()?;
-        Ok(Self { watch: Watch::start(&system, &http), system, http, launches, processes })
+        let http = Client::builder().no_proxy().timeout(REQUEST_TIMEOUT).build()?;
+        Ok(Self { watch: Watch::start(&http), nodes, http, launches, processes })
     }
 
     pub(super) fn process(&mut self, index: usize) -> &mut Process {
@@ -83,9 +59,9 @@ impl<S: System> Members<S> {
         Ok(())
     }
 
-    /// Waits until every member has the newest that any has, one leads, and there is progress.
+    /// Waits until every node has the newest block, exactly one node leads, and another block appears.
     pub(super) async fn ready(&mut self) -> Result<Leader> {
-        let leader = wait_until("a member leads and all are in sync", LIMIT, async || {
+        let leader = wait_until("a member leads and all are in sync", TIMEOUT, async || {
             let newest = self.watch.newest();
             let mut states = Vec::new();
             for (process, host) in self.processes.iter_mut().zip(Host::ALL) {
@@ -95,8 +71,8 @@ impl<S: System> Members<S> {
                     process.name(),
                     process.log_tail(15)
                 );
-                match self.system.state(&self.http, host).await {
-                    Ok(state) if state.has >= newest => states.push(state),
+                match nodes::state(&self.http, host).await {
+                    Ok(state) if state.height >= newest => states.push(state),
                     _ => return Ok(None),
                 }
             }

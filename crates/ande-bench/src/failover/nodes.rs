@@ -1,20 +1,13 @@
-//! Three of our nodes in mode `raft`.
+//! Three nodes in mode `raft`.
 
-use std::{
-    fs,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{fs, path::PathBuf, time::Duration};
 
 use ande_devnet::{Launch, MachinesOptions, Mode, OnOrphan, Rpc, init_machines, node_binary};
 use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::Client;
 use serde_json::{Value, json};
 
-use super::{
-    members::{LIMIT, State, System},
-    network::Host,
-};
+use super::{members::TIMEOUT, network::Host};
 
 const RPC: u16 = 8545;
 const OPS: u16 = 9090;
@@ -26,13 +19,12 @@ pub(super) struct Nodes {
     pub(super) dir: PathBuf,
 }
 
-impl System for Nodes {
-    const NAME: &str = "ande";
-
-    fn launches(&self, dir: &Path) -> Result<Vec<Launch>> {
+impl Nodes {
+    /// Writes the nodes' files, and returns how to start the node of each host.
+    pub(super) fn launches(&self) -> Result<Vec<Launch>> {
         let endpoint = |host: Host| format!("http://{}:{}", host.address(), host.port(RPC)).parse();
         let machines = init_machines(
-            dir,
+            &self.dir,
             &MachinesOptions {
                 mode: Mode::Raft,
                 rotation: 100,
@@ -45,7 +37,7 @@ impl System for Nodes {
         let program = node_binary()?;
         let launch = |(machine, host): (ande_devnet::Machine, Host)| {
             let env = [
-                // Blocks without transactions, as often as blocks can be.
+                // The idle chain makes an empty block in every block time.
                 ("ANDE_CHAIN__HEARTBEAT_MS", self.block_time.as_millis().to_string()),
                 ("ANDE_OPS__LISTEN", format!("{}:{}", host.desk(), host.port(OPS))),
                 ("ANDE_SHUTDOWN__DRAIN_MS", "0".to_owned()),
@@ -64,25 +56,35 @@ impl System for Nodes {
         Ok(machines.into_iter().zip(Host::ALL).map(launch).collect())
     }
 
-    async fn progress(&self, http: &Client, host: Host) -> Result<u64> {
-        Ok(Rpc::with_client(url(host, RPC), http.clone()).height().await?)
-    }
-
-    async fn state(&self, http: &Client, host: Host) -> Result<State> {
-        let url = format!("{}/status", url(host, OPS));
-        let status: Value = http.get(url).send().await?.json().await?;
-        Ok(State {
-            id: status["node"]["signer"].as_str().wrap_err("no signer")?.to_owned(),
-            leads: status["leader"]["is_leader"].as_bool().wrap_err("no leader")?,
-            has: status["chain"]["latest"].as_u64().wrap_err("no height")?,
-        })
-    }
-
-    async fn transfer(&self, leader: Host, successor: &str) -> Result<()> {
+    /// Asks the leader to hand over to `successor`.
+    pub(super) async fn transfer(&self, leader: Host, successor: &str) -> Result<()> {
         let token = fs::read_to_string(self.dir.join("node-1/admin.token"))?;
-        let ops = Rpc::new(url(leader, OPS), LIMIT)?.with_bearer_token(&token)?;
+        let ops = Rpc::new(url(leader, OPS), TIMEOUT)?.with_bearer_token(&token)?;
         Ok(ops.call::<bool>("admin_transfer", json!([successor])).await.map(drop)?)
     }
+}
+
+/// A node's own view of itself.
+#[derive(Clone, Debug)]
+pub(super) struct State {
+    /// The signer address.
+    pub(super) id: String,
+    pub(super) leads: bool,
+    pub(super) height: u64,
+}
+
+pub(super) async fn state(http: &Client, host: Host) -> Result<State> {
+    let url = format!("{}/status", url(host, OPS));
+    let status: Value = http.get(url).send().await?.json().await?;
+    Ok(State {
+        id: status["node"]["signer"].as_str().wrap_err("no signer")?.to_owned(),
+        leads: status["leader"]["is_leader"].as_bool().wrap_err("no leader")?,
+        height: status["chain"]["latest"].as_u64().wrap_err("no height")?,
+    })
+}
+
+pub(super) async fn height(http: &Client, host: Host) -> Result<u64> {
+    Ok(Rpc::with_client(url(host, RPC), http.clone()).height().await?)
 }
 
 fn url(host: Host, first: u16) -> String {
@@ -94,7 +96,7 @@ fn url(host: Host, first: u16) -> String {
 /// # Errors
 /// When two nodes have different blocks at one height.
 pub(super) async fn compare_blocks() -> Result<u64> {
-    let rpcs = Host::ALL.map(|host| Rpc::new(url(host, RPC), LIMIT));
+    let rpcs = Host::ALL.map(|host| Rpc::new(url(host, RPC), TIMEOUT));
     let rpcs = rpcs.into_iter().collect::<Result<Vec<_>>>()?;
     let mut heights = u64::MAX;
     for rpc in &rpcs {

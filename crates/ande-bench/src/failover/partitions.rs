@@ -1,4 +1,4 @@
-//! What can happen to the links between our nodes for some seconds.
+//! Faults of the links between the nodes, each of which lasts some seconds.
 
 use std::time::{Duration, Instant};
 
@@ -7,7 +7,7 @@ use tokio::time::sleep;
 
 use super::{
     Row,
-    members::{Members, System},
+    members::Members,
     network::{Host, Link},
 };
 
@@ -18,7 +18,7 @@ const FLAP: Duration = Duration::from_millis(250);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Partition {
-    /// The leader's link is this.
+    /// The leader's link is in this state.
     Leader(Link),
     Flapping,
     AllApart,
@@ -57,10 +57,10 @@ impl Partition {
     }
 }
 
-/// The longest time without progress from the beginning of each until all are in sync again, so many
-/// times each. Members that are all apart make none, so there it is the time after they are healed.
-pub(super) async fn measure<S: System>(
-    members: &mut Members<S>,
+/// Injects each fault `times` times, and returns the longest time without a block until the nodes are in
+/// sync again. Nodes that are all apart make no block, so that fault is timed from its repair.
+pub(super) async fn measure(
+    members: &mut Members,
     times: u16,
     say: &dyn Fn(&str),
 ) -> Result<Vec<Row>> {
@@ -78,7 +78,7 @@ pub(super) async fn measure<S: System>(
                 _ => members.watch.longest_gap(began, Instant::now()).await?,
             });
         }
-        rows.push(Row::new(S::NAME, name, &gaps, say));
+        rows.push(Row::new(name, &gaps, say));
     }
     Ok(rows)
 }

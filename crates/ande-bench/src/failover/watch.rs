@@ -1,4 +1,4 @@
-//! When there was progress anywhere.
+//! Records when each new block first appears on any node.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -10,12 +10,9 @@ use eyre::{ContextCompat as _, Result};
 use reqwest::Client;
 use tokio::task::JoinSet;
 
-use super::{
-    members::{LIMIT, System},
-    network::Host,
-};
+use super::{members::TIMEOUT, network::Host, nodes};
 
-/// Pause between two questions to a member.
+/// Pause between two requests to a node.
 const POLL: Duration = Duration::from_millis(2);
 
 #[derive(Debug, Default)]
@@ -31,13 +28,13 @@ pub(super) struct Watch {
 }
 
 impl Watch {
-    pub(super) fn start<S: System>(system: &S, http: &Client) -> Self {
+    pub(super) fn start(http: &Client) -> Self {
         let seen = Arc::new(Mutex::new(Seen::default()));
         let tasks = Host::ALL.map(|host| {
-            let (seen, system, http) = (Arc::clone(&seen), system.clone(), http.clone());
+            let (seen, http) = (Arc::clone(&seen), http.clone());
             async move {
                 loop {
-                    if let Ok(number) = system.progress(&http, host).await {
+                    if let Ok(number) = nodes::height(&http, host).await {
                         let mut seen = seen.lock().unwrap_or_else(PoisonError::into_inner);
                         if number > seen.newest {
                             seen.newest = number;
@@ -55,21 +52,21 @@ impl Watch {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The highest number that a member gave.
+    /// Returns the greatest height that any node reported.
     pub(super) fn newest(&self) -> u64 {
         self.seen().newest
     }
 
-    /// Waits for the first progress after a moment.
+    /// Waits for the first block after a moment, and returns its time.
     pub(super) async fn next(&self, after: Instant) -> Result<Instant> {
-        wait_until("there is progress", LIMIT, async || {
+        wait_until("there is progress", TIMEOUT, async || {
             let times = &self.seen().times;
             Ok(times.get(times.partition_point(|time| *time <= after)).copied())
         })
         .await
     }
 
-    /// The longest time without progress of those that a span touches, once there is progress after it.
+    /// Waits for a block after the span, and returns the longest gap between blocks that overlaps the span.
     pub(super) async fn longest_gap(&self, from: Instant, until: Instant) -> Result<Duration> {
         self.next(until).await?;
         let times = &self.seen().times;
