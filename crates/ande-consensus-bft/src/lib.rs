@@ -51,7 +51,7 @@
 //!
 //! Start at `service`, which connects Malachite to the
 //! [`Application`](ande_consensus_api::Application). `network`, `shares`, `signing` and `codec`
-//! each cover one topic. [`Voter`] runs the state machine without I/O, for benchmarks.
+//! each cover one topic.
 
 mod actors;
 mod address;
@@ -79,7 +79,6 @@ mod signing;
 #[cfg(test)]
 mod test_support;
 mod timeouts;
-mod voter;
 mod wire;
 
 pub use address::AddressError;
@@ -92,4 +91,3 @@ pub use metrics::export_metrics;
 #[cfg(feature = "test-support")]
 pub use network::Flooder;
 pub use shares::ShareLinks;
-pub use voter::Voter;
