@@ -5,7 +5,7 @@ use std::{fs, process::Command, thread::available_parallelism, time::Instant};
 use eyre::Result;
 
 use crate::{
-    dist, docs, floors, generate, kubernetes, links, model, rules, setup,
+    deny, dist, docs, floors, generate, kubernetes, links, model, rules, setup,
     soak::CAMPAIGNS,
     steps::{
         self, both, cargo, forge, patient, root, seconds, step, step_beside, target_dir, timed,
@@ -36,6 +36,7 @@ pub(crate) fn run() -> Result<()> {
     timed("pages use the standard terms", terms::check)?;
     timed("rules of the contracts have tests", rules::check)?;
     timed("systemd units", unit::check)?;
+    deny::check()?;
     generate::build()?;
     step(
         "monitoring and load balancer are current",

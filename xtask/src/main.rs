@@ -3,6 +3,7 @@
 mod bench;
 mod check;
 mod coverage;
+mod deny;
 mod devnet;
 mod dist;
 mod docs;
