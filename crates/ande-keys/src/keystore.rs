@@ -194,13 +194,6 @@ fn check(text: &str) -> Result<(), &'static str> {
             (*dklen, prf == "hmac-sha256" && (1..=MAX_PBKDF2_PASSES).contains(c))
         }
         KdfparamsType::Scrypt { dklen, n, p, r, .. } => {
-            if (*r, *p) == (1, 8) {
-                return Err(
-                    "this keystore has the scrypt parameters of eth-keyfile 0.6, which other tools \
-                     reject; write it again with a later version, or import its key with \
-                     `cast wallet import`",
-                );
-            }
             let memory = 128u64.saturating_mul((*n).into()).saturating_mul((*r).into());
             // The scrypt implementation accepts no other values of `n`.
             let is_sound = n.is_power_of_two() && *n > 1 && n.ilog2() < r.saturating_mul(16);
