@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, fs, path::Path, process::Command};
 
 use eyre::{Context as _, Result, ensure};
+use pulldown_cmark::{Event, Options, Parser, Tag};
 
 use crate::steps::root;
 
@@ -14,7 +15,7 @@ pub(crate) fn check() -> Result<()> {
     let mut broken = Vec::new();
     for (page, text) in pages()? {
         for target in targets(&text) {
-            if !leads_somewhere(&root(), &page, &text, target) {
+            if !leads_somewhere(&root(), &page, &text, &target) {
                 broken.push(format!("{page}: {target}"));
             }
         }
@@ -41,25 +42,14 @@ pub(crate) fn pages() -> Result<Vec<(String, String)>> {
     String::from_utf8_lossy(&output.stdout).lines().map(read).collect()
 }
 
-/// Targets of `[text](target)` outside of blocks of code, without those of other sites.
-fn targets(text: &str) -> Vec<&str> {
-    let mut found = Vec::new();
-    let mut code = false;
-    for line in text.lines() {
-        if line.trim_start().starts_with("```") {
-            code = !code;
-        }
-        if code || line.starts_with("    ") {
-            continue;
-        }
-        for part in line.split("](").skip(1) {
-            let target = part.split(')').next().unwrap_or_default();
-            if !target.contains("://") && !target.starts_with("mailto:") {
-                found.push(target);
-            }
-        }
-    }
-    found
+/// Returns the targets of a page's links and images, without those on other sites.
+fn targets(text: &str) -> Vec<String> {
+    let targets = Parser::new_ext(text, Options::ENABLE_TABLES).filter_map(|event| match event {
+        Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => Some(dest_url),
+        _ => None,
+    });
+    let is_local = |target: &String| !target.contains("://") && !target.starts_with("mailto:");
+    targets.map(String::from).filter(is_local).collect()
 }
 
 fn leads_somewhere(root: &Path, page: &str, text: &str, target: &str) -> bool {
@@ -97,7 +87,7 @@ mod tests {
     #[test]
     fn links_and_headings_are_found() {
         let text =
-            "# A `b` C, d\n[x](a.md#b) [y](https://z)\n```\n[no](no)\n```\n    [no](no)\n[z](#q)";
+            "# A `b` C, d\n[x](a.md#b) [y](https://z)\n```\n[no](no)\n```\n    [no](no)\n\n[z](#q)";
         assert_eq!(targets(text), ["a.md#b", "#q"]);
         assert!(anchors(text).contains("a-b-c-d"));
         assert!(leads_somewhere(Path::new("/"), "x.md", text, "#a-b-c-d"));
