@@ -69,7 +69,7 @@ pub use ande_node::REACHABLE_GAS_LIMIT;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use bridge::{BridgeContracts, local_surplus, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
-pub use command::{Options, Voice, operate, parse_duration};
+pub use command::{Options, Voice, operate};
 pub use contracts::{Contracts, DeployPlan, deploy, fund, register, wei};
 pub use deployment::{Deployment, Registered};
 pub use fees::Fees;

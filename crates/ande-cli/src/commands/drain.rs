@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use ande_devnet::parse_duration;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 use serde_json::json;
 

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use ande_clock::now_ms;
-use ande_devnet::{EthBlock, Rpc, parse_duration};
+use ande_devnet::{EthBlock, Rpc};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 use url::Url;
 

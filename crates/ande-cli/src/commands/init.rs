@@ -5,10 +5,11 @@ use std::{path::PathBuf, time::Duration};
 use alloy::primitives::Address;
 use ande_devnet::{
     ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, PORTAL_MISSING, Testnet,
-    TestnetContracts, TestnetOptions, parse_duration,
+    TestnetContracts, TestnetOptions,
 };
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 use url::Url;
 

@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use ande_devnet::parse_duration;
 use clap::Args;
 use eyre::{Result, WrapErr as _, bail};
+use humantime::parse_duration;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 

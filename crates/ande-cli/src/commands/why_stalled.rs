@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use ande_devnet::parse_duration;
 use clap::Args;
 use eyre::Result;
+use humantime::parse_duration;
 
 use crate::{
     deployment::ChainArgs,

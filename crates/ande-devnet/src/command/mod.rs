@@ -11,10 +11,7 @@ use std::{
 use eyre::{Result, bail};
 
 use self::live::LiveView;
-pub use self::{
-    live::Voice,
-    options::{Options, parse_duration},
-};
+pub use self::{live::Voice, options::Options};
 use crate::{
     Interrupts,
     cluster::Cluster,

@@ -52,7 +52,7 @@ pub struct Options {
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u8).range(1..=32))]
     pub attesters: Option<u8>,
     /// Block time under load, for example 200ms or 2s. [default: 1s]
-    #[arg(long, value_parser = parse_duration)]
+    #[arg(long, value_parser = humantime::parse_duration)]
     pub block_time: Option<Duration>,
     /// Blocks per proposer window. [default: 10]
     #[arg(long)]
@@ -83,7 +83,7 @@ pub struct Options {
     #[arg(long, value_name = "TPS")]
     pub load: Option<u32>,
     /// Stop once the network has been healthy for this long, for example 60s.
-    #[arg(long, value_parser = parse_duration)]
+    #[arg(long, value_parser = humantime::parse_duration)]
     pub exit_after: Option<Duration>,
 }
 
@@ -207,26 +207,6 @@ impl Options {
     }
 }
 
-/// Parses `200ms`, `60s`, `2m` or `1h`. A number without a unit is ambiguous and is rejected.
-///
-/// # Errors
-/// The text is not such a duration.
-pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len());
-    let (number, unit) = text.split_at(split);
-    let number: f64 =
-        number.parse().map_err(|_| format!("{text:?} is not a duration such as 60s"))?;
-    let seconds = match unit.trim() {
-        "ms" => number / 1000.0,
-        "s" => number,
-        "m" | "min" => number * 60.0,
-        "h" => number * 3600.0,
-        "" => return Err(format!("{text} has no unit: write {text}ms or {text}s")),
-        other => return Err(format!("unknown unit {other:?}: use ms, s, m or h")),
-    };
-    Duration::try_from_secs_f64(seconds).map_err(|error| error.to_string())
-}
-
 #[cfg(test)]
 mod tests {
     use alloy::primitives::{Address, B256};
@@ -244,17 +224,6 @@ mod tests {
 
     fn parse(words: &[&str]) -> Options {
         Devnet::parse_from([&["devnet"], words].concat()).options
-    }
-
-    #[test]
-    fn durations() {
-        assert_eq!(parse_duration("200ms"), Ok(Duration::from_millis(200)));
-        assert_eq!(parse_duration("60s"), Ok(Duration::from_secs(60)));
-        assert_eq!(parse_duration("1.5s"), Ok(Duration::from_millis(1500)));
-        assert_eq!(parse_duration("2m"), Ok(Duration::from_secs(120)));
-        assert_eq!(parse_duration("500"), Err("500 has no unit: write 500ms or 500s".to_owned()));
-        assert!(parse_duration("fast").is_err());
-        assert!(parse_duration("3 parsecs").is_err());
     }
 
     #[test]

@@ -12,12 +12,13 @@ use alloy::{
     rpc::types::TransactionRequest,
 };
 use ande_config::{ClusterConfig, ClusterMember, Mode, NodeConfig};
-use ande_devnet::{parse_duration, wait_for_receipt};
+use ande_devnet::wait_for_receipt;
 use ande_keys::read_validator_key;
 use ande_membership::{CLUSTER_ADDRESS, ClusterChange};
 use ande_primitives::Height;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 
 use super::{

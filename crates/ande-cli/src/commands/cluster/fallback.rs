@@ -5,7 +5,6 @@ use std::{path::PathBuf, time::Duration};
 use alloy::{eips::BlockId, primitives::Address, providers::Provider as _};
 use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_contracts::AndeConsensus;
-use ande_devnet::parse_duration;
 use ande_execution::GATE;
 use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Config, L1Reader};
@@ -13,6 +12,7 @@ use ande_membership::{Agreement, agreement, last_named_height, propose_fallback,
 use ande_primitives::Height;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 use url::Url;
 

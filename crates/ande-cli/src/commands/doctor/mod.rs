@@ -21,10 +21,10 @@ mod signer;
 use std::{path::Path, time::Duration};
 
 use ande_config::{ConfigError, NodeConfig, Overrides};
-use ande_devnet::parse_duration;
 use ande_membership::MembershipError;
 use clap::Args;
 use eyre::Result;
+use humantime::parse_duration;
 use serde_json::json;
 
 use self::{

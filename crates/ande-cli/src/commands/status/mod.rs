@@ -4,9 +4,9 @@ mod screen;
 
 use std::{io::IsTerminal as _, time::Duration};
 
-use ande_devnet::parse_duration;
 use clap::Args;
 use eyre::Result;
+use humantime::parse_duration;
 use serde_json::{Value, json};
 
 use self::screen::screen;

@@ -12,12 +12,12 @@ use alloy::{
     rpc::types::{EIP1186AccountProofResponse, Header as RpcHeader},
 };
 use ande_delay::{ChainFacts, Delay, DelayProof, PROOF_VERSION, ProofError, is_enough};
-use ande_devnet::parse_duration;
 use ande_primitives::{
     Canonical as _, CommitSignature, Header, MAX_COMMITTEE, SignedAcceptance, Vote,
 };
 use clap::Args;
 use eyre::{Result, bail, ensure, eyre};
+use humantime::parse_duration;
 use serde::Deserialize;
 use serde_json::json;
 

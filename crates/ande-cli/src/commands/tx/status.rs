@@ -3,9 +3,9 @@
 use std::{fmt::Write as _, time::Duration};
 
 use alloy::primitives::B256;
-use ande_devnet::parse_duration;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use humantime::parse_duration;
 use reqwest::StatusCode;
 use serde_json::Value;
 use url::Url;

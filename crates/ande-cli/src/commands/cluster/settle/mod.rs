@@ -18,11 +18,12 @@ use alloy::{
 };
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
-use ande_devnet::{Account, Contracts, parse_duration};
+use ande_devnet::{Account, Contracts};
 use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Report, Result, ensure};
+use humantime::parse_duration;
 use serde::Serialize;
 use url::Url;
 
