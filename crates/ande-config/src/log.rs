@@ -26,7 +26,7 @@ const REPETITIVE: &[&str] = &[
 #[serde(default, deny_unknown_fields)]
 pub struct RawLog {
     /// Log filter in the syntax of `tracing`: a level, optionally followed by levels for single
-    /// modules, as in `info,ande_l1=debug`. The module names of v0.2.0 still work.
+    /// modules, as in `info,ande_l1=debug`.
     pub filter: String,
     /// Format of log lines.
     pub format: LogFormat,
