@@ -3,11 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::B256;
+use ande_http_client::json_rpc;
 use ande_peer::{PeerClient, PeerError, PeerTarget};
 use ande_primitives::SignedAcceptance;
 use async_trait::async_trait;
-use serde::Deserialize;
-use serde_json::json;
 use tokio::sync::watch;
 use tracing::debug;
 
@@ -46,19 +45,12 @@ impl HttpValidators {
         target: &PeerTarget,
         tx_hash: B256,
     ) -> Result<Option<SignedAcceptance>, Box<dyn std::error::Error>> {
-        #[derive(Deserialize)]
-        struct Response {
-            result: Vec<SignedAcceptance>,
-        }
         self.peers.policy().check(&target.url)?;
         // With `ownOnly`, an endpoint that leads back to a follower cannot start a loop.
-        let request = json!({
-            "jsonrpc": "2.0", "id": 1, "method": "ande_getAcceptances", "params": [tx_hash, true]
-        });
-        let response = self.http.post(target.url.clone()).json(&request).send().await?;
-        let body = ande_http_client::body(response, MAX_RESPONSE_BYTES).await?;
-        let body = body.ok_or("the response is too large")?;
-        Ok(serde_json::from_slice::<Response>(&body)?.result.pop())
+        let (post, params) = (self.http.post(target.url.clone()), (tx_hash, true));
+        let mut acceptances: Vec<SignedAcceptance> =
+            json_rpc::call(post, "ande_getAcceptances", params, MAX_RESPONSE_BYTES).await?;
+        Ok(acceptances.pop())
     }
 }
 

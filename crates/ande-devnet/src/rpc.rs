@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy::primitives::{Address, B256, Bytes};
-use ande_primitives::with_causes;
+use ande_http_client::json_rpc::{self, CallError};
 use eyre::Result;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -26,7 +26,9 @@ pub enum RpcError {
     Shape(String),
 }
 
-/// "Resource unavailable" (EIP-1474): the node cannot now.
+/// The size limit of a response, which exceeds the default limit of every node.
+const MAX_RESPONSE_BYTES: usize = 256 << 20;
+/// The error code for a resource that is temporarily unavailable (EIP-1474).
 const UNAVAILABLE: i64 = -32002;
 
 impl RpcError {
@@ -104,25 +106,19 @@ impl Rpc {
         method: &str,
         params: Value,
     ) -> Result<T, RpcError> {
-        let body = json!({"jsonrpc": "2.0", "id": 1, "method": method, "params": params});
-        let transport = |error: reqwest::Error| RpcError::Transport(with_causes(&error));
-        let request = self.http.post(&self.url).headers(self.headers.clone());
-        let response = request.json(&body).send().await.map_err(transport)?;
-        let status = response.status();
-        let bytes = response.bytes().await.map_err(transport)?;
-        let answer: Answer = serde_json::from_slice(&bytes).map_err(|_| {
-            let text = String::from_utf8_lossy(&bytes[..bytes.len().min(200)]).into_owned();
-            // A load balancer without a backend responds with HTML.
-            if status.is_server_error() {
-                RpcError::Transport(format!("HTTP {status}: {text}"))
-            } else {
-                RpcError::Shape(format!("HTTP {status}: {text}"))
-            }
-        })?;
-        if let Some(error) = answer.error {
-            return Err(RpcError::Server { code: error.code, message: error.message });
-        }
-        serde_json::from_value(answer.result).map_err(|error| RpcError::Shape(error.to_string()))
+        let post = self.http.post(&self.url).headers(self.headers.clone());
+        json_rpc::call(post, method, params, MAX_RESPONSE_BYTES).await.map_err(
+            |error| match error {
+                CallError::Server { code, message } => RpcError::Server { code, message },
+                CallError::Transport(cause) => RpcError::Transport(cause),
+                // A load balancer without a backend responds like this.
+                CallError::Status(status) if status.is_server_error() => {
+                    RpcError::Transport(error.to_string())
+                }
+                CallError::Malformed(cause) => RpcError::Shape(cause),
+                CallError::Status(_) | CallError::TooLarge => RpcError::Shape(error.to_string()),
+            },
+        )
     }
 
     /// `eth_sendRawTransaction`.
@@ -223,17 +219,4 @@ impl Serialize for Hex {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.serialize_str(&format!("{:#x}", self.0))
     }
-}
-
-#[derive(Deserialize)]
-struct Answer {
-    #[serde(default)]
-    result: Value,
-    error: Option<AnswerError>,
-}
-
-#[derive(Deserialize)]
-struct AnswerError {
-    code: i64,
-    message: String,
 }

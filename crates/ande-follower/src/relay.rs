@@ -14,14 +14,13 @@ use alloy_primitives::{Address, B256, keccak256};
 use ande_consensus_api::{
     IngressClosed, ListIngress, PoolStatus, PooledEntry, SubmitError, TransactionIngress,
 };
+use ande_http_client::json_rpc::{self, CallError};
 use ande_peer::{EndpointPolicy, MemberWeights, PeerError, PeerTarget};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
 use parking_lot::Mutex;
 use reqwest::header::CONNECTION;
-use serde::Deserialize;
-use serde_json::json;
 use tokio::sync::{broadcast, watch};
 use tracing::debug;
 use url::Url;
@@ -73,18 +72,6 @@ impl core::fmt::Debug for Relay {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         f.debug_struct("Relay").field("validators", &self.validators).finish_non_exhaustive()
     }
-}
-
-#[derive(Deserialize)]
-struct RpcResponse {
-    result: Option<B256>,
-    error: Option<RpcError>,
-}
-
-#[derive(Deserialize)]
-struct RpcError {
-    code: i64,
-    message: String,
 }
 
 /// Marks a transaction as being relayed until the guard is dropped.
@@ -168,20 +155,13 @@ impl Relay {
         self.first.load(Ordering::Relaxed)
     }
 
-    async fn ask(
-        &self,
-        validator: Url,
-        request: &serde_json::Value,
-    ) -> Result<RpcResponse, String> {
-        let sent =
-            self.http.post(validator.clone()).json(request).timeout(ACK_TIMEOUT).send().await;
-        let response = sent.map_err(|error| error.to_string())?;
-        if response.headers().get(CONNECTION).is_some_and(|it| it == "close") {
-            self.draining.lock().insert(validator, Instant::now());
+    async fn send(&self, validator: &Url, raw: &str) -> Result<B256, CallError> {
+        let post = self.http.post(validator.clone()).timeout(ACK_TIMEOUT);
+        let response = json_rpc::send(post, "eth_sendRawTransaction", [raw]).await?;
+        if response.headers().get(CONNECTION).is_some_and(|value| value == "close") {
+            self.draining.lock().insert(validator.clone(), Instant::now());
         }
-        let body = ande_http_client::body(response, MAX_RESPONSE_BYTES).await;
-        let body = body.map_err(|error| error.to_string())?.ok_or("the response is too large")?;
-        serde_json::from_slice(&body).map_err(|error| error.to_string())
+        json_rpc::result(response, MAX_RESPONSE_BYTES).await
     }
 
     /// Returns the indices of all validators, starting at `first`, with draining validators last.
@@ -223,8 +203,7 @@ impl Relay {
     async fn pass_on(&self, raw: &Bytes, first: usize) -> Result<B256, RelayFailure> {
         let hash = keccak256(raw);
         let _in_flight = self.begin_relay(hash).await?;
-        let params = [alloy_primitives::hex::encode_prefixed(raw)];
-        let request = json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_sendRawTransaction", "params": params });
+        let raw = alloy_primitives::hex::encode_prefixed(raw);
         let validators = self.validators.borrow().clone();
         let weights = self.weights.borrow().clone();
         let mut rejections: Vec<(u64, String)> = Vec::new();
@@ -234,27 +213,24 @@ impl Relay {
         let mut outcome = RelayFailure::NoResponse;
         for index in self.order(&validators, first) {
             let validator = &validators[index].url;
-            let response = self.ask(validator.clone(), &request).await;
-            if response.is_ok() {
+            let response = self.send(validator, &raw).await;
+            if matches!(response, Ok(_) | Err(CallError::Server { .. })) {
                 *self.unanswered.lock() = None;
             }
             match response {
-                Ok(RpcResponse { result: Some(taken), .. }) if taken == hash => {
+                Ok(taken) if taken == hash => {
                     self.first.store(index, Ordering::Relaxed);
                     return Ok(hash);
                 }
-                Ok(RpcResponse { error: Some(error), .. })
-                    if REJECTION_CODES.contains(&error.code) =>
-                {
+                Err(CallError::Server { code, message }) if REJECTION_CODES.contains(&code) => {
                     outcome = RelayFailure::Unavailable;
-                    rejections.push((weights.of(&validators[index]), error.message));
+                    rejections.push((weights.of(&validators[index]), message));
                     if rejections.len() > 1 && is_rejected(&rejections) {
                         break;
                     }
                 }
-                Ok(RpcResponse { error, .. }) => {
-                    let reason = error.map(|error| error.message);
-                    debug!(%validator, ?reason, "the validator did not accept the transaction");
+                Ok(_) | Err(CallError::Server { .. }) => {
+                    debug!(%validator, ?response, "the validator did not accept the transaction");
                     outcome = RelayFailure::Unavailable;
                 }
                 Err(error) => {

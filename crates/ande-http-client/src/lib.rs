@@ -3,7 +3,10 @@
 //! [`builder`], [`within`] and [`for_rpc`] configure a `reqwest` client for endpoints that the
 //! operator names. Such a client never sends a `Referer` header, because endpoint URLs often
 //! contain API keys. [`body`] reads a response up to a size limit, so that a faulty server cannot
-//! exhaust memory. Code that builds its own client calls [`install_tls`] first.
+//! exhaust memory, and [`json_rpc`] calls methods on top of that. Code that builds its own client
+//! calls [`install_tls`] first.
+
+pub mod json_rpc;
 
 use std::{sync::Once, time::Duration};
 

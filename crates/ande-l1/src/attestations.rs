@@ -10,10 +10,10 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::{AndeAttesters, AndeBridge};
+use ande_http_client::json_rpc::{self, CallError};
 use ande_primitives::Signature;
 use futures::{Stream, StreamExt as _, stream::FuturesUnordered};
 use serde::{Deserialize, Serialize};
-use serde_json::json;
 use url::Url;
 
 use crate::{
@@ -152,17 +152,6 @@ pub struct AttesterClient {
     committee: AttesterCommittee,
 }
 
-#[derive(Deserialize)]
-struct Response {
-    result: Option<Attestation>,
-    error: Option<ResponseError>,
-}
-
-#[derive(Deserialize)]
-struct ResponseError {
-    message: String,
-}
-
 impl AttesterClient {
     /// Creates a client without sending a request.
     ///
@@ -245,14 +234,17 @@ impl AttesterClient {
         batch: &RootRecord,
     ) -> Result<Signature, NoSignature> {
         let failed = |reason: &str| NoSignature::Failed(bounded(reason));
-        let Response { result, error } =
-            self.request(endpoint, batch.batch_index).await.map_err(|reason| failed(&reason))?;
-        let Attestation { claim, signature, .. } = match (result, error) {
-            (_, Some(error)) if error.message.starts_with(ATTESTER_ALARM) => {
-                return Err(NoSignature::Disagrees(bounded(&error.message)));
+        let url = http_url(endpoint);
+        let url = url.ok_or_else(|| failed("its endpoint is not an http or https URL"))?;
+        let (post, params) = (self.http.post(url), [batch.batch_index]);
+        let response: Result<Option<Attestation>, _> =
+            json_rpc::call(post, "ande_getAttestation", params, MAX_RESPONSE_BYTES).await;
+        let Attestation { claim, signature, .. } = match response {
+            Err(CallError::Server { message, .. }) if message.starts_with(ATTESTER_ALARM) => {
+                return Err(NoSignature::Disagrees(bounded(&message)));
             }
-            (_, Some(error)) => return Err(failed(&error.message)),
-            (result, None) => result.ok_or(NoSignature::Late)?,
+            Err(error) => return Err(failed(&error.to_string())),
+            Ok(attestation) => attestation.ok_or(NoSignature::Late)?,
         };
         if signature.recover(claim.digest(self.l1_chain_id, self.verifier)) != Ok(key) {
             return Err(failed("its signature is for another key or verifier"));
@@ -261,21 +253,6 @@ impl AttesterClient {
             return Err(NoSignature::Disagrees(format!("it signed {claim:?}")));
         }
         Ok(signature)
-    }
-
-    async fn request(&self, endpoint: &str, batch_index: u64) -> Result<Response, String> {
-        let url = http_url(endpoint).ok_or("its endpoint is not an http or https URL")?;
-        let request = json!({
-            "jsonrpc": "2.0", "id": 1, "method": "ande_getAttestation", "params": [batch_index]
-        });
-        let broken = |error: reqwest::Error| ande_primitives::with_causes(&error.without_url());
-        let response = self.http.post(url).json(&request).send().await.map_err(broken)?;
-        if !response.status().is_success() {
-            return Err(format!("HTTP status {}", response.status()));
-        }
-        let body = ande_http_client::body(response, MAX_RESPONSE_BYTES).await.map_err(broken)?;
-        let body = body.ok_or("its response is too large")?;
-        serde_json::from_slice(&body).map_err(|error| format!("invalid response: {error}"))
     }
 }
 

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use ande_config::NodeConfig;
-use ande_devnet::parse_duration;
-use ande_primitives::root_cause;
+use ande_http_client::json_rpc;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use futures::future::join_all;
+use humantime::parse_duration;
 use serde_json::{Value, json};
 use url::Url;
 
@@ -207,27 +207,6 @@ pub(crate) async fn call_node(
     method: &str,
     params: Value,
 ) -> Result<Value, String> {
-    let body = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-    let short = |error: reqwest::Error| {
-        if error.is_timeout() {
-            return "timeout".to_owned();
-        }
-        // The outer causes only repeat the address.
-        plain(&root_cause(&error).to_string())
-    };
-    let mut response = http.post(url).json(&body).send().await.map_err(short)?;
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await.map_err(short)? {
-        bytes.extend_from_slice(&chunk);
-        if bytes.len() > MAX_RESPONSE_BYTES {
-            return Err("its response is too large".to_owned());
-        }
-    }
-    let status = response.status();
-    let mut answer: Value =
-        serde_json::from_slice(&bytes).map_err(|_| format!("HTTP {status}, not JSON-RPC"))?;
-    if let Some(message) = answer.pointer("/error/message").and_then(Value::as_str) {
-        return Err(plain(message));
-    }
-    Ok(answer["result"].take())
+    let result = json_rpc::call(http.post(url), method, params, MAX_RESPONSE_BYTES).await;
+    result.map_err(|error| plain(&error.to_string()))
 }

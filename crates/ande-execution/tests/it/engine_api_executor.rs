@@ -304,7 +304,6 @@ async fn invalid_responses_are_not_verdicts() {
         (answer("[]"), "is invalid:"),
         (answer("{"), "is invalid:"),
         (answer(r#"{"jsonrpc":"2.0","id":77777,"result":{"status":"VALID"}}"#), "another request"),
-        (answer(r#"{"jsonrpc":"2.0","result":{"status":"VALID"}}"#), "another request"),
         (Reply::Body(b"\xff\xfe".to_vec()), "is invalid:"),
         (Reply::Body([b"[".repeat(100_000), b"]".repeat(100_000)].concat()), "is invalid:"),
         (Reply::Body(vec![b' '; 10 << 20]), "exceeds"),

@@ -2,7 +2,7 @@ use ande_primitives::{
     Committee, Epoch, EpochSet, Era, Member, QuorumFraction, ScheduleMode, ScheduleRules,
 };
 use axum::{Json, Router, routing::post};
-use serde_json::Value;
+use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::*;

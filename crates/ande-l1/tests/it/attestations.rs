@@ -46,7 +46,10 @@ async fn committee(members: &[(u8, &str)], threshold: usize) -> AttesterClient {
         ("/other-root", signed(1, RootClaim { message_root: B256::ZERO, ..CLAIM }, VERIFIER)),
         ("/other-verifier", signed(1, CLAIM, Address::ZERO)),
         ("/late", json!({ "result": null })),
-        ("/alarm", json!({ "error": { "message": "forgery detected: a deposit" } })),
+        (
+            "/alarm",
+            json!({ "error": { "code": -32_000, "message": "forgery detected: a deposit" } }),
+        ),
         ("/large", large),
     ] {
         router = router.route(path, post(move || std::future::ready(response.to_string())));

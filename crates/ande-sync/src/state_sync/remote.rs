@@ -5,6 +5,7 @@ use std::time::Duration;
 use alloy_primitives::{B256, Bytes, hex};
 use ande_execution::state::{BLOCK_HASHES, StateChunk, StateWant};
 use ande_follower::{StateOffer, certified_block};
+use ande_http_client::json_rpc;
 use ande_primitives::{Commit, Height};
 use ande_store::ChainIdentity;
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -45,11 +46,6 @@ pub(crate) struct Extent {
     pub(crate) offer: StateOffer,
     first: u64,
     batch: Option<FinalBatch>,
-}
-
-#[derive(Deserialize)]
-struct RpcResponse<T> {
-    result: Option<T>,
 }
 
 #[derive(Deserialize)]
@@ -132,13 +128,9 @@ impl Remote {
         method: &str,
         params: Value,
     ) -> Result<Option<T>, SnapshotError> {
-        let request = json!({ "jsonrpc": "2.0", "id": 1, "method": method, "params": params });
-        let answer =
-            self.http.post(self.url.clone()).json(&request).timeout(REQUEST_TIMEOUT).send();
-        let answer = answer.await.map_err(|error| failed(&self.url, error.to_string()))?;
-        let answer: RpcResponse<T> = serde_json::from_slice(&self.body(answer).await?)
-            .map_err(|error| failed(&self.url, error.to_string()))?;
-        Ok(answer.result)
+        let post = self.http.post(self.url.clone()).timeout(REQUEST_TIMEOUT);
+        let result = json_rpc::call(post, method, params, MAX_CHUNK_BYTES).await;
+        result.map_err(|error| failed(&self.url, format!("{method} failed: {error}")))
     }
 
     /// Determines the blocks and the batch that must accompany the state.
@@ -237,11 +229,6 @@ impl Remote {
             }
             other => return Err(failed(format!("the node responded with HTTP status {other}"))),
         }
-        self.body(response).await
-    }
-
-    async fn body(&self, response: reqwest::Response) -> Result<Bytes, SnapshotError> {
-        let failed = |reason: String| failed(&self.url, reason);
         let body = ande_http_client::body(response, MAX_CHUNK_BYTES).await;
         let body = body.map_err(|error| failed(error.to_string()))?;
         body.map(Bytes::from)
