@@ -28,7 +28,7 @@ pub fn next(committee: &Committee, attempt: u32) -> Option<u32> {
 }
 
 /// Returns the lowest attempt with which a poster may post a batch for which its slashing protection
-/// is incomplete. The process that lost those records started from [`first`], so it is very unlikely
+/// is incomplete. The process that lost those records started from [`first`], so it is unlikely
 /// to have reached the second half of its attempts. A poster with a single attempt has no such half.
 #[must_use]
 pub fn first_after_loss(committee: &Committee, signer: Address) -> Option<u32> {

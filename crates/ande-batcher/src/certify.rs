@@ -60,6 +60,9 @@ impl Collector<'_> {
             reason: refusal.to_string(),
         };
         self.service.compare(header).await.map_err(not_here)?;
+        if self.signer.may_have_signed(header).await? {
+            self.check_needed(header).await?;
+        }
         let same = self.gather(header, (), |member| self.compare_at(member, header)).await;
         if !self.is_quorum(&same) {
             return Err(self.no_quorum(header, same));
@@ -74,7 +77,9 @@ impl Collector<'_> {
         let signed =
             self.gather(header, own, |member| self.signature_of(member, &request, digest)).await;
         let signatures: Vec<_> = signed.given.iter().map(|(signer, it)| (*signer, *it)).collect();
-        self.equivocations.saw(request.checkpoint, signatures.clone().into_iter()).await?;
+        // This node's own signature stays private unless it becomes part of a certificate.
+        let others = signatures.iter().copied().filter(|entry| entry.0 != self.signer.address());
+        self.equivocations.saw(request.checkpoint, others).await?;
         if self.is_quorum(&signed) {
             return QuorumCertificate::assemble(
                 row.attempt,
@@ -89,6 +94,37 @@ impl Collector<'_> {
             Some(reason) => Ok(Certified::OtherAttempt(reason)),
             None => Err(self.no_quorum(header, signed)),
         }
+    }
+
+    /// A node with incomplete records may have signed other content for this batch, before the cut
+    /// rules changed. So it signs only if the others cannot post without it, and none of them has
+    /// another batch.
+    async fn check_needed(&self, header: &BatchHeader) -> Result<(), BatcherError> {
+        let members = self.set.committee.members().iter().copied();
+        let others = members.filter(|member| member.signer != self.signer.address());
+        let compare = async |member| (member, self.compare_at(member, header).await);
+        let refuse = |reason| BatcherError::OwnSignature { index: header.batch_index, reason };
+        let mut weight = 0;
+        for (member, answer) in future::join_all(others.map(compare)).await {
+            match answer {
+                Ok(()) => weight += member.weight,
+                Err(NoAnswer::Peer(PeerError::Refused(
+                    reason @ (PeerRefusal::Invalid(_) | PeerRefusal::Conflict(_)),
+                ))) => {
+                    return Err(refuse(format!(
+                        "its slashing protection is incomplete, and validator {} disagrees: {reason}",
+                        member.id
+                    )));
+                }
+                Err(_) => {}
+            }
+        }
+        if self.set.quorum.is_reached(weight, self.set.committee.total_weight()) {
+            return Err(refuse(
+                "its slashing protection is incomplete, and the others can post the batch".into(),
+            ));
+        }
+        Ok(())
     }
 
     async fn gather<T, Answer: Future<Output = Result<T, NoAnswer>>>(

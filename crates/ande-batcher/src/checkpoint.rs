@@ -278,7 +278,7 @@ impl CheckpointService {
 
     /// A peer may hold a signature that this node's records lack, and could provoke an equivocation.
     /// The node can still post such a batch itself, because its signature then leaves it only in a
-    /// certificate, under an attempt that it has not used before.
+    /// certificate, under a [late attempt](attempt::first_after_loss).
     async fn check_records(&self, header: &BatchHeader) -> Result<(), PeerRefusal> {
         if self.may_have_signed(header).await? { Err(records_lost(header)) } else { Ok(()) }
     }
@@ -456,7 +456,7 @@ fn check_distance(view: &watch::Receiver<L1View>, header: &BatchHeader) -> Resul
 fn records_lost(header: &BatchHeader) -> PeerRefusal {
     PeerRefusal::Unavailable(format!(
         "it may have signed batch {} before its slashing protection was lost or restored, so it \
-         signs this batch only as the poster",
+         signs this batch only as the poster; see docs/validators/slashing-protection.md",
         header.batch_index
     ))
 }

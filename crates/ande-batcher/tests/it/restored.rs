@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use alloy_primitives::Bytes;
 use ande_batcher::{BatcherConfig, attempt};
+use ande_l1::test_support::eventually;
 use ande_store::BatchState;
 
 use crate::common::{Cluster, config, log, request};
@@ -32,4 +33,23 @@ async fn a_restored_validator_that_the_quorum_needs_posts_with_an_unused_attempt
     assert!(rejection.contains("only as the poster"), "{rejection}");
     let rejection = service.compare_batch(peer.validator.node.id(), &own.header).await;
     assert!(rejection.unwrap_err().to_string().contains("only as the poster"));
+}
+
+#[tokio::test]
+async fn a_restored_validator_leaves_the_batch_to_a_quorum_of_the_others() {
+    log();
+    let takeover = Duration::from_millis(300);
+    let mut cluster = Cluster::start(4, BatcherConfig { enabled: false, ..config() }).await;
+    cluster.nodes[1].stop().await;
+    cluster.nodes[1].is_restored = true;
+    cluster.nodes[1].config = BatcherConfig { takeover, ..config() };
+    cluster.restart(1).await;
+    for node in &cluster.nodes {
+        node.wait_for_validators().await;
+    }
+    cluster.blocks(4).await;
+    let failures = &cluster.nodes[1].running.as_ref().unwrap().metrics.post_failures;
+    eventually("it has declined twice", async || (failures.get() > 1).then_some(())).await;
+    assert!(cluster.nodes[1].row(1).await.unwrap().qc.is_none());
+    assert_eq!(cluster.tip().await, 0);
 }
