@@ -26,6 +26,8 @@ pub(super) struct Handshakes {
     accepted: HashSet<PeerId>,
     /// The peers with another protocol version, each with the time of its rejection.
     rejected: HashMap<PeerId, Instant>,
+    /// The peers whose mismatch is in the log. They reconnect every few seconds until they upgrade.
+    reported: HashSet<PeerId>,
 }
 
 impl Handshakes {
@@ -38,7 +40,13 @@ impl Handshakes {
     ) -> Result<bool, VersionMismatch> {
         let version = agent.rsplit_once(VERSION_KEY).and_then(|(_, version)| version.parse().ok());
         check_version(version).inspect_err(|_| _ = self.rejected.entry(peer).or_insert(now))?;
+        self.reported.remove(&peer);
         Ok(self.accepted.insert(peer))
+    }
+
+    /// Returns true once for each peer, and again after the peer has been accepted.
+    pub(super) fn should_report(&mut self, peer: PeerId) -> bool {
+        self.reported.insert(peer)
     }
 
     pub(super) fn is_rejected(&self, peer: &PeerId) -> bool {
@@ -78,6 +86,7 @@ mod tests {
         for (agent, version) in [("moniker=a,wire=2", None), ("moniker=a,protocol=99", Some(99))] {
             assert_eq!(handshakes.on_identify(peer, agent, now), Err(VersionMismatch(version)));
             assert!(handshakes.is_rejected(&peer));
+            assert_eq!(handshakes.should_report(peer), version.is_none());
             assert_eq!(handshakes.due(now).count(), 0);
             assert!(handshakes.due(now + DISCONNECT_DELAY).eq([peer]));
             handshakes.on_disconnect(&peer);

@@ -270,7 +270,9 @@ impl Traffic {
             }
             Ok(false) => None,
             Err(reason) => {
-                warn!(address = self.peers.address(&peer), %reason, "rejecting a peer");
+                if self.handshakes.should_report(peer) {
+                    warn!(address = self.peers.address(&peer), %reason, "rejecting a peer");
+                }
                 None
             }
         }
