@@ -23,7 +23,8 @@ pub struct Outline {
 }
 
 impl Outline {
-    /// None for a block before Prague: nodes of v0.1.0 may have to sign its batch.
+    /// Returns `None` for a block before Prague. Its batch has format 1, and every node must cut the
+    /// same batches that the chain has already signed.
     #[must_use]
     pub fn of(block: &Block) -> Option<Self> {
         let PayloadView::List(fields) =

@@ -104,8 +104,8 @@ pub trait TransactionIngress: Send + Sync + 'static {
         None
     }
 
-    /// Checks and takes transactions that another validator acknowledged to its clients; one
-    /// outcome for each, in order. They are as gossip carries them: a hint may stand in front.
+    /// Validates and admits transactions that another validator has acknowledged to its clients.
+    /// Returns one outcome for each, in order.
     async fn submit_from(&self, peer: NodeId, raws: Vec<Bytes>) -> Vec<Result<B256, SubmitError>>;
 
     /// A transaction that is in the pool and in no block.

@@ -141,7 +141,8 @@ impl ExecutionClient {
     /// # Errors
     /// No answer, for the reason given.
     pub async fn chain_id(&self) -> Result<u64, ExecutionClientError> {
-        let no_params: [(); 0] = [];
+        // A parameter type of size zero would omit the member `params`.
+        let no_params = Vec::<()>::new();
         let id: U64 = self.transport.ask("eth_chainId", no_params, self.request_timeout).await?;
         Ok(id.to())
     }
