@@ -51,11 +51,12 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeQuorumAtRisk",
         severity: Ticket,
-        expr: "ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0",
+        expr: "(ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0) \
+               or (ande:validators:tolerated == 0 and max_over_time(ande:validators:tolerated[1h]) > 0)",
         hold: "2m",
         summary: "the loss of one more validator will stall the chain",
         meaning: "The number of missing validators equals the number that the validator set \
-                  tolerates.",
+                  tolerates, or the set has lost its fault tolerance within the last hour.",
         look: &[
             "promtool query instant $PROM 'ande:validators:missing'",
             "curl -s $OPS/status | jq .fault_tolerance",
@@ -63,15 +64,29 @@ pub(super) const ALERTS: &[Alert] = &[
         act: &[
             "Do not restart or upgrade any other validator.",
             "Bring the missing validators back. See AndeNodeDown.",
+            "If a validator has left the set, register another. Of `n` validators with equal \
+             weight, `(n - 1) / 3` may fail, rounded down.",
         ],
         hides: &[],
-        cases: &[Case {
-            set: &[("ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}", "0x200")],
-            down: &[],
-            at: "10m",
-            fires: &[&[]],
-            also: &[],
-        }],
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_consensus_is_validator{job=\"sequencer\",instance=\"node-4\"}",
+                    "0x200",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[&[]],
+                also: &[],
+            },
+            Case {
+                set: &[("ande_consensus_fault_tolerance", "1x20 0x180")],
+                down: &[],
+                at: "20m",
+                fires: &[&[]],
+                also: &[],
+            },
+        ],
     },
     Alert {
         name: "AndeChainStalled",

@@ -209,11 +209,15 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeDiskNearlyFull",
         severity: Page,
-        expr: "ande:disk_free:ratio < 0.1",
+        // The offset keeps a new node's first minutes from counting as a trend.
+        expr: "ande:disk_free:ratio < 0.1 \
+               or (ande:disk_free:ratio < 0.5 \
+               and predict_linear(ande_node_disk_free_bytes[30m], 6 * 3600) < 0 \
+               and ande_node_disk_free_bytes offset 25m)",
         hold: "30s",
-        summary: "less than 10 % of the disk of {{ $labels.instance }} is free",
-        meaning: "The file system that holds the data directory is nearly full. A node that cannot \
-                  write stops voting.",
+        summary: "the disk of {{ $labels.instance }} is nearly full",
+        meaning: "Less than 10 % of the file system that holds the data directory is free, or it \
+                  will be full within six hours. A node that cannot write stops voting.",
         look: &[
             "df -h",
             "du -sh $DATA/*",
@@ -228,16 +232,28 @@ pub(super) const ALERTS: &[Alert] = &[
              form a quorum. See AndeQuorumAtRisk.",
         ],
         hides: &[],
-        cases: &[Case {
-            set: &[(
-                "ande_node_disk_free_bytes{job=\"sequencer\",instance=\"node-4\"}",
-                "80e9x20 5e9x180",
-            )],
-            down: &[],
-            at: "10m",
-            fires: &[NODE_4],
-            also: &[],
-        }],
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_node_disk_free_bytes{job=\"sequencer\",instance=\"node-4\"}",
+                    "80e9x20 5e9x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_node_disk_free_bytes{job=\"sequencer\",instance=\"node-4\"}",
+                    "40e9-1e8x200",
+                )],
+                down: &[],
+                at: "30m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+        ],
     },
     Alert {
         name: "AndeHeartbeat",
