@@ -13,7 +13,9 @@ use ande_batch_codec::TRANSACTION_BLOBS;
 use ande_clock::now_ms;
 use ande_consensus_api::DataLayer;
 use ande_contracts::{AndeSequencerCoordinator as Coordinator, batch_header_from_sol};
-use ande_l1::{BlobSource, Coordinators, L1Block, L1Client, LogSpan, find_staging, inner_calls};
+use ande_l1::{
+    BlobSource, Coordinators, L1Block, L1Client, LogSpan, find_staging, trace_submissions,
+};
 use ande_primitives::{DaKind, DaPointer};
 use ande_store::{BatchRow, BatchState, Store};
 
@@ -178,8 +180,8 @@ impl Accepted {
     }
 
     /// Recovers the arguments of the submitting call. Anybody may submit a batch through another
-    /// contract. The coordinator then emits the input in an event; early coordinator versions do
-    /// not, so a trace is needed.
+    /// contract. The coordinator then emits the input in an event. Without that event, the input
+    /// comes from a trace.
     async fn submission(
         &self,
         index: u64,
@@ -204,7 +206,7 @@ impl Accepted {
         if let Some(submission) = events.iter().find_map(|event| of_batch(&event.input)) {
             return Ok(submission);
         }
-        let traced = inner_calls(&self.client, acceptance.transaction, &coordinators).await;
+        let traced = trace_submissions(&self.client, acceptance.transaction, &coordinators).await;
         let inputs = traced.map_err(|error| {
             unreadable(format!(
                 "it was submitted through a contract; add an endpoint to l1.rpc_urls that supports debug_traceTransaction for L1 block {}: {error}",

@@ -16,7 +16,7 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::{AndeConsensus, Reverted};
-use ande_l1::{ContractRelease, L1View, TxError, TxManager, TxOutcome, TxRequest, TxStatus};
+use ande_l1::{L1View, TxError, TxManager, TxOutcome, TxRequest, TxStatus};
 use ande_primitives::{Epoch, EpochSet, Era};
 use ande_store::Store;
 use ande_telemetry::Metrics;
@@ -33,9 +33,6 @@ use crate::{
 /// Number of ended epochs whose downtime is checked after startup.
 const DOWNTIME_LOOKBACK_EPOCHS: u64 = 16;
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);
-/// Contracts before version 0.4 ignore an epoch with fewer skipped windows than this. Later
-/// contracts count every missed window.
-const MIN_SKIPPED: u32 = 2;
 
 /// Sends maintenance calls when it is this validator's turn.
 pub(crate) struct Keeper {
@@ -206,7 +203,7 @@ impl Keeper {
         let call = AndeConsensus::skippedWindowsCall { epoch: epoch.0 };
         let at = BlockId::number(view.final_block);
         let skipped = self.transactions.client().call(self.consensus, &call, at).await?;
-        let least = if config.release >= ContractRelease::V0_4 { 1 } else { MIN_SKIPPED };
+        let least = config.capabilities.min_skipped_windows();
         // A node that started with state sync may lack the older validator set.
         let judged = if skipped >= least { Some(self.store.set(epoch).await?) } else { None };
         if judged.is_some_and(|set| set.is_none_or(|set| set.rules.mode().has_turns())) {
@@ -243,14 +240,14 @@ impl Keeper {
         input: Bytes,
     ) -> Result<Sent, BatcherError> {
         let input = RefundTag::new(self.own, self.transactions.address()).append_to(&input);
-        Sent::of(self.transactions.send(purpose, &TxRequest::call(to, input)).await)
+        Sent::from_result(self.transactions.send(purpose, &TxRequest::call(to, input)).await)
     }
 
     /// Sends a call that the contract accepts from the voting key, but not from a posting key.
     async fn send_as_validator(&self, purpose: &str, input: Bytes) -> Result<Sent, BatcherError> {
         let Some(voting_key) = &self.voting_key else { return self.send(purpose, input).await };
         let request = TxRequest::call(self.consensus, input);
-        Sent::of(voting_key.send_funded_by(&self.transactions, purpose, &request).await)
+        Sent::from_result(voting_key.send_funded_by(&self.transactions, purpose, &request).await)
     }
 }
 
@@ -261,7 +258,7 @@ enum Sent {
 }
 
 impl Sent {
-    fn of(result: Result<TxOutcome, TxError>) -> Result<Self, BatcherError> {
+    fn from_result(result: Result<TxOutcome, TxError>) -> Result<Self, BatcherError> {
         match result {
             Ok(outcome) => match outcome.status {
                 TxStatus::Succeeded => Ok(Self::Done),

@@ -16,9 +16,7 @@ use futures::{Stream, StreamExt as _, stream::FuturesUnordered};
 use serde::{Deserialize, Serialize};
 use url::Url;
 
-use crate::{
-    L1Client, L1Error, RootClaim, RootRecord, endpoint::bounded, withdrawal_roots::has_verifier,
-};
+use crate::{BridgeCapabilities, L1Client, L1Error, RootClaim, RootRecord, endpoint::bounded};
 
 /// Timeout for one attester's response.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -124,8 +122,7 @@ pub struct Attest {
 }
 
 /// Returns the `attest` call that must precede `batch.record`. Returns `None` if no such call is
-/// needed or possible: the claim is already attested, the bridge is from v0.2.0, or its verifier is
-/// no committee.
+/// needed or possible: the claim is already attested, or the bridge has no attester committee.
 ///
 /// # Errors
 /// L1 cannot be read, or too few attesters sign.
@@ -135,7 +132,7 @@ pub async fn collect_attestations(
     batch: &RootRecord,
 ) -> Result<Option<Attest>, AttestError> {
     let at = BlockId::latest();
-    if !has_verifier(l1, bridge, at).await? {
+    if !BridgeCapabilities::read(l1, bridge, at).await?.has_verifier() {
         return Ok(None);
     }
     let verifier = l1.call(bridge, &AndeBridge::verifierCall {}, at).await?;

@@ -11,50 +11,16 @@ use ande_contracts::{
     AndeConsensus, AndeSequencerCoordinator as Coordinator, quorum_fraction, schedule_rules,
 };
 use ande_primitives::{Domain, QuorumFraction, ScheduleRules, genesis_batch_hash};
-use serde::{Deserialize, Serialize};
 
-use crate::{Coordinators, DeploymentError, L1Client, L1Config, L1Error};
-
-/// Releases of the contracts that this software works with.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum ContractRelease {
-    /// Jail removes a validator from the validator sets, and repeated downtime costs stake.
-    #[serde(rename = "0.1")]
-    V0_1,
-    /// Jail removes only the turns to propose, and after a halt validators confirm their presence.
-    #[serde(rename = "0.2")]
-    V0_2,
-    /// An operator's own validators may decide by a majority, and each set has a schedule of its
-    /// own.
-    #[serde(rename = "0.3")]
-    V0_3,
-    /// A relaunch keeps absent validators seated for 14 days, a weight cap can only be loosened,
-    /// and single missed windows count across epochs.
-    #[serde(rename = "0.4")]
-    V0_4,
-}
-
-impl ContractRelease {
-    /// Parses a contract version. Returns `None` for an unsupported version.
-    #[must_use]
-    pub fn of(version: &str) -> Option<Self> {
-        let mut parts = version.split('.');
-        match (parts.next(), parts.next(), parts.next()) {
-            (Some("0"), Some("1"), Some(_)) => Some(Self::V0_1),
-            (Some("0"), Some("2"), Some(_)) => Some(Self::V0_2),
-            (Some("0"), Some("3"), Some(_)) => Some(Self::V0_3),
-            (Some("0"), Some("4"), Some(_)) => Some(Self::V0_4),
-            _ => None,
-        }
-    }
-}
+use crate::{
+    ConsensusCapabilities, Coordinators, DeploymentError, L1Client, L1Config, L1Error, compat,
+};
 
 /// The contract's parameters that nodes use.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ContractConfig {
-    /// The release of the contracts.
-    pub release: ContractRelease,
+    /// What the consensus contract can do.
+    pub capabilities: ConsensusCapabilities,
     /// Chain id of the L2.
     pub l2_chain_id: u64,
     /// Schedule of the sets.
@@ -87,7 +53,7 @@ pub(crate) async fn check_deployment(
     check_consensus(client, config, l2_chain_id).await?;
     check_coordinator(client, config, l2_chain_id).await?;
 
-    let consensus = Asked { client, address: config.consensus, what: CONSENSUS };
+    let consensus = CheckedContract { client, address: config.consensus, what: CONSENSUS };
     let got = consensus.call(&AndeConsensus::coordinatorCall {}).await?;
     if got != config.coordinator
         && got != successor(client, config, known).await.map_err(DeploymentError::L1)?
@@ -119,14 +85,8 @@ async fn successor(
 /// L1 cannot be read, or the values cannot be used.
 pub async fn read_config(client: &L1Client, consensus: Address) -> Result<ContractConfig, L1Error> {
     let config = client.call(consensus, &AndeConsensus::configCall {}, BlockId::latest()).await?;
-    let version = client.call(consensus, &AndeConsensus::versionCall {}, BlockId::latest()).await?;
-    let release = ContractRelease::of(&version).ok_or_else(|| L1Error::WrongAnswer {
-        address: consensus,
-        call: "version()",
-        reason: "unsupported contract version".to_owned(),
-    })?;
     Ok(ContractConfig {
-        release,
+        capabilities: ConsensusCapabilities::read(client, consensus, BlockId::latest()).await?,
         l2_chain_id: config.l2ChainId,
         rules: schedule_rules(&config)?,
         quorum: quorum_fraction(config.quorumNum, config.quorumDen)?,
@@ -143,13 +103,13 @@ const COORDINATOR: &str = "AndeSequencerCoordinator";
 
 /// A contract whose identity is being checked. A revert or an unexpected result means that it is
 /// another contract.
-struct Asked<'a> {
+struct CheckedContract<'a> {
     client: &'a L1Client,
     address: Address,
     what: &'static str,
 }
 
-impl Asked<'_> {
+impl CheckedContract<'_> {
     async fn call<C: SolCall>(&self, call: &C) -> Result<C::Return, DeploymentError> {
         self.client.call(self.address, call, BlockId::latest()).await.map_err(|error| match error {
             L1Error::NoCode(address) => DeploymentError::NoCode(address),
@@ -165,12 +125,8 @@ impl Asked<'_> {
         if code.is_empty() { Err(DeploymentError::NoCode(self.address)) } else { Ok(()) }
     }
 
-    fn version(&self, version: &str) -> Result<(), DeploymentError> {
-        if ContractRelease::of(version).is_some() {
-            return Ok(());
-        }
-        let shown: String = version.chars().take(32).collect();
-        Err(self.wrong(format!("version {shown:?}, this software works with 0.1.x to 0.4.x")))
+    fn check_version(&self, version: &str) -> Result<(), DeploymentError> {
+        compat::check_version(version).map_err(|why| self.wrong(why))
     }
 
     fn wrong(&self, why: String) -> DeploymentError {
@@ -183,12 +139,12 @@ async fn check_consensus(
     config: &L1Config,
     l2_chain_id: u64,
 ) -> Result<(), DeploymentError> {
-    let asked = Asked { client, address: config.consensus, what: CONSENSUS };
-    asked.has_code().await?;
+    let contract = CheckedContract { client, address: config.consensus, what: CONSENSUS };
+    contract.has_code().await?;
     // Both contracts have a version, but only the consensus contract has a domain separator.
-    let got = asked.call(&AndeConsensus::domainSeparatorCall {}).await?;
-    asked.version(&asked.call(&AndeConsensus::versionCall {}).await?)?;
-    let served = asked.call(&AndeConsensus::configCall {}).await?.l2ChainId;
+    let got = contract.call(&AndeConsensus::domainSeparatorCall {}).await?;
+    contract.check_version(&contract.call(&AndeConsensus::versionCall {}).await?)?;
+    let served = contract.call(&AndeConsensus::configCall {}).await?.l2ChainId;
     if served != l2_chain_id {
         return Err(DeploymentError::L2ChainMismatch { expected: l2_chain_id, got: served });
     }
@@ -204,14 +160,14 @@ async fn check_coordinator(
     config: &L1Config,
     l2_chain_id: u64,
 ) -> Result<(), DeploymentError> {
-    let asked = Asked { client, address: config.coordinator, what: COORDINATOR };
-    asked.has_code().await?;
-    let got = asked.call(&Coordinator::consensusCall {}).await?;
+    let contract = CheckedContract { client, address: config.coordinator, what: COORDINATOR };
+    contract.has_code().await?;
+    let got = contract.call(&Coordinator::consensusCall {}).await?;
     if got != config.consensus {
         return Err(DeploymentError::ConsensusMismatch { expected: config.consensus, got });
     }
-    asked.version(&asked.call(&Coordinator::versionCall {}).await?)?;
-    let served = asked.call(&Coordinator::l2ChainIdCall {}).await?;
+    contract.check_version(&contract.call(&Coordinator::versionCall {}).await?)?;
+    let served = contract.call(&Coordinator::l2ChainIdCall {}).await?;
     if served != l2_chain_id {
         return Err(DeploymentError::L2ChainMismatch { expected: l2_chain_id, got: served });
     }

@@ -25,6 +25,9 @@
 //! stall at every epoch. [`ForkContract`] reads hard fork times and signals readiness, and
 //! [`BridgeView`] holds the bridge's withdrawal roots.
 //!
+//! Deployed contracts are immutable, so chains differ in what their contracts can do. Callers ask
+//! [`ConsensusCapabilities`] and [`BridgeCapabilities`], and never compare versions.
+//!
 //! # Recording roots
 //!
 //! [`RootRecord`] encodes the call that records a batch in the bridge. [`collect_attestations`] and
@@ -58,6 +61,7 @@ mod block;
 mod broadcast;
 mod cached_view;
 mod client;
+mod compat;
 mod config;
 mod coordinators;
 mod deployment;
@@ -83,7 +87,6 @@ mod size_limit;
 pub mod test_support;
 mod timing;
 mod tip;
-mod trace;
 mod transport;
 mod tx;
 mod validators;
@@ -105,9 +108,13 @@ pub use block::L1Block;
 pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;
+pub use compat::{
+    BridgeCapabilities, ConsensusCapabilities, recovery_end, token_bridge_queues_debts,
+    trace_submissions,
+};
 pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;
-pub use deployment::{ContractConfig, ContractRelease, read_config};
+pub use deployment::{ContractConfig, read_config};
 pub use development::{is_development_chain, is_development_chain_id};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing};
 pub use error::{DeploymentError, L1Error, unless_refused};
@@ -122,7 +129,6 @@ pub use sets::read_set;
 pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
-pub use trace::inner_calls;
 pub use tx::{
     Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxKey, TxManager,
     TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,

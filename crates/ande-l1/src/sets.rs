@@ -4,13 +4,13 @@ use alloy::{eips::BlockId, primitives::Address};
 use ande_contracts::{AndeConsensus, ConvertError, committee, quorum_fraction, schedule_rules};
 use ande_primitives::{Epoch, EpochSet, Era, ScheduleMode};
 
-use crate::{ContractRelease, L1Block, L1Client, L1Error};
+use crate::{ConsensusCapabilities, L1Block, L1Client, L1Error};
 
-/// Reads the set of an epoch at `block`, which must be final. Every value is read at the same block
-/// by hash, so an endpoint that is behind or on a fork refuses instead of mixing two states.
+/// Reads the validator set of an epoch at `block`, which must be final. Every value is read at the
+/// same block by hash, so an endpoint that is behind or on a fork fails instead of mixing two states.
 ///
 /// # Errors
-/// When the chain cannot be asked, the epoch is not frozen there, or the values are no set.
+/// L1 cannot be read, the epoch is not frozen at that block, or the values are no valid set.
 pub async fn read_set(
     client: &L1Client,
     consensus: Address,
@@ -25,17 +25,16 @@ pub async fn read_set(
     let context =
         client.call(consensus, &AndeConsensus::quorumContextCall { epoch: epoch.0 }, at).await?;
     let config = client.call(consensus, &AndeConsensus::configCall {}, at).await?;
-    let version = client.call(consensus, &AndeConsensus::versionCall {}, at).await?;
-    let release = ContractRelease::of(&version);
+    let capabilities = ConsensusCapabilities::read(client, consensus, at).await?;
     let mut rules = schedule_rules(&config)?;
-    if release >= Some(ContractRelease::V0_3) {
-        // The parameters are those of the next set.
+    if capabilities.has_schedule_mode_per_set() {
+        // The configured mode applies to the next validator set, not necessarily to this one.
         let call = AndeConsensus::scheduleModeOfCall { epoch: epoch.0 };
         let mode = client.call(consensus, &call, at).await?;
         rules = rules.with_mode(ScheduleMode::try_from(mode).map_err(ConvertError::from)?);
     }
     let mut committee = committee(&members)?;
-    if release >= Some(ContractRelease::V0_2) {
+    if capabilities.jail_keeps_votes() {
         let call = AndeConsensus::jailedMembersCall { epoch: epoch.0 };
         let jailed = client.call(consensus, &call, at).await?;
         committee = committee.with_jailed(jailed).map_err(ConvertError::from)?;

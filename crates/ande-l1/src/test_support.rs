@@ -316,7 +316,7 @@ impl TestL1 {
         self.rpc("evm_setAutomine", (on,)).await;
     }
 
-    /// Makes the coordinator one of an earlier release, which does not know this selector or event.
+    /// Removes a function selector or an event signature from the coordinator's code.
     pub async fn take_from_coordinator(&self, signature: &[u8]) {
         let mut code = self.client().code(self.coordinator).await.unwrap().to_vec();
         let find = |code: &[u8]| code.windows(signature.len()).position(|bytes| bytes == signature);

@@ -5,19 +5,17 @@ use alloy::{
     eips::BlockId,
     primitives::{Address, B256},
     rpc::types::Log,
-    sol_types::{SolCall as _, SolEvent as _},
+    sol_types::SolEvent as _,
 };
 use ande_contracts::{
     AndeAttesters::Attested,
     AndeBridge::{self, Record, recordsCall, stateCall},
 };
 
-use crate::{AttesterCommittee, DeploymentError, L1Client, L1Error};
+use crate::{AttesterCommittee, BridgeCapabilities, DeploymentError, L1Client, L1Error};
 
 /// Number of records in a full page that the contract returns.
 const PAGE: usize = 256;
-/// The opcode with which a contract's dispatcher loads each selector.
-const PUSH4: u8 = 0x63;
 
 /// The state of `AndeBridge`.
 #[derive(Clone, Debug, Default)]
@@ -32,7 +30,7 @@ pub struct BridgeView {
     pub records: Vec<Record>,
     /// Whether a successor has taken over.
     pub moved: bool,
-    /// `None` for a bridge of v0.2.0, which has no verifier and cannot end.
+    /// `None` for a bridge without a verifier. Such a bridge cannot end either.
     pub guard: Option<BridgeGuard>,
 }
 
@@ -75,7 +73,10 @@ impl BridgeView {
         let moved = client.call(address, &AndeBridge::hasMovedCall {}, at).await?;
         let known = match before {
             Some(before) => before.guard.clone(),
-            None => has_verifier(client, address, at).await?.then(BridgeGuard::default),
+            None => {
+                let capabilities = BridgeCapabilities::read(client, address, at).await?;
+                capabilities.has_verifier().then(BridgeGuard::default)
+            }
         };
         let guard = match known {
             Some(known) => Some(known.read(client, address, at).await?),
@@ -150,20 +151,6 @@ impl BridgeGuard {
             has_backlog: !client.call(bridge, &AndeBridge::backlogCall {}, at).await?.is_zero(),
         })
     }
-}
-
-/// Whether the bridge is newer than v0.2.0. Endpoints report a revert in ways that cannot be told
-/// from a failure, so this inspects the code instead of calling `verifier()`.
-pub(crate) async fn has_verifier(
-    client: &L1Client,
-    bridge: Address,
-    at: BlockId,
-) -> Result<bool, L1Error> {
-    let code = client.code_at(bridge, at).await?;
-    if code.is_empty() {
-        return Err(L1Error::NoCode(bridge));
-    }
-    Ok(code.windows(5).any(|it| it[0] == PUSH4 && it[1..] == AndeBridge::verifierCall::SELECTOR))
 }
 
 /// Checks that `bridge` is an `AndeBridge` that belongs to this consensus contract.

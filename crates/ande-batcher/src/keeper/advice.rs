@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use alloy::{eips::BlockId, primitives::Address};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
-use ande_l1::{L1Error, L1View};
+use ande_l1::{L1Error, L1View, recovery_end};
 use ande_primitives::Era;
 use tracing::warn;
 
@@ -76,7 +76,7 @@ impl Keeper {
         let first_batch = view.latest_time.saturating_add(UNTIL_FIRST_BATCH);
         if queue.head < queue.tail
             && queue.firstDueAt.saturating_add(delay) <= first_batch
-            && self.recovery_end(coordinator).await? <= first_batch
+            && recovery_end(client, coordinator).await? <= first_batch
         {
             let not_before =
                 Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
@@ -87,16 +87,6 @@ impl Keeper {
         }
         client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
         Ok(Advice { contract: self.consensus, function: "relaunch()", not_before: None })
-    }
-
-    /// Returns the end of the oldest forced transaction's recovery, or 0 for a coordinator before
-    /// version 0.4.1, which lacks both the function and the rule.
-    async fn recovery_end(&self, coordinator: Address) -> Result<u64, L1Error> {
-        let call = Coordinator::recoveryEndCall {};
-        match self.transactions.client().call(coordinator, &call, BlockId::latest()).await {
-            Err(L1Error::Reverted(_)) => Ok(0),
-            end => end,
-        }
     }
 
     /// Returns the advice to halt, or an error if the contract would reject a halt.

@@ -61,7 +61,7 @@ enum Change {
 impl Change {
     /// Seconds after the newest record from which the next one is due. An exit pays the state of
     /// the last ready record, and 30 days without a record end the bridge, so an idle chain records
-    /// too. A bridge of v0.2.0 has no exit, and an unused bridge cannot end.
+    /// too. A bridge cannot end if it is unused or has no exit.
     fn interval(self, bridge: &BridgeView) -> Option<u64> {
         let can_end = bridge.guard.as_ref().is_some_and(|guard| guard.ends_at != 0);
         match self {
@@ -130,7 +130,7 @@ impl Keeper {
         Ok(false)
     }
 
-    /// Attesters sign only settled batches. A bridge of v0.2.0 takes any accepted batch.
+    /// Attesters sign only settled batches. A bridge without a verifier takes any accepted batch.
     async fn newest_recordable(
         &self,
         view: &L1View,
@@ -289,8 +289,8 @@ mod tests {
         assert_eq!(intervals(DAY, used()), [3_600, DAY, DAY].map(Some));
         assert_eq!(intervals(7 * DAY, used()), [7 * 3_600, DAY, DAY].map(Some));
         assert_eq!(intervals(20, used()), [0, 20, DAY].map(Some));
-        for unused_or_old in [Some(BridgeGuard::default()), None] {
-            assert_eq!(intervals(DAY, unused_or_old), [Some(3_600), None, None]);
+        for cannot_end in [Some(BridgeGuard::default()), None] {
+            assert_eq!(intervals(DAY, cannot_end), [Some(3_600), None, None]);
         }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
 use ande_contracts::{AndeConsensus, ContractError};
-use ande_l1::{ContractRelease, L1Error, L1View, ValidatorInfo, ValidatorStatus};
+use ande_l1::{L1Error, L1View, ValidatorInfo, ValidatorStatus};
 use ande_primitives::Era;
 use tracing::{info, warn};
 
@@ -18,22 +18,25 @@ use crate::{
 impl Keeper {
     /// After a halt, confirms this validator's presence so that it keeps its seat.
     pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        // Since version 0.4 the confirmation is still due after a relaunch that did not wait for it.
-        let accepts_late = view.config.is_some_and(|it| it.release >= ContractRelease::V0_4);
-        let may_be_due = view.era > Era(0) && keeps_votes(view) && (!view.launched || accepts_late);
+        let Some(capabilities) = view.config.map(|config| config.capabilities) else {
+            return Ok(false);
+        };
+        let may_be_due = view.era > Era(0)
+            && capabilities.requires_presence()
+            && (!view.launched || capabilities.accepts_late_presence());
         if !may_be_due || self.turns.rotated == Some(view.era) {
             return Ok(false);
         }
-        let has_place = |own: &&ValidatorInfo| {
+        let has_seat = |own: &&ValidatorInfo| {
             matches!(own.status, ValidatorStatus::Active | ValidatorStatus::Jailed)
         };
-        let Some(own) = view.validator_of(self.own).filter(has_place) else {
+        let Some(own) = view.validator_of(self.own).filter(has_seat) else {
             if view.launched {
                 return Ok(false);
             }
             let set = self.store.last_set().await?;
             let member = set.as_ref().and_then(|set| set.committee.get(self.own));
-            if let Some(own) = member.and_then(|it| view.endpoint_of(it)).filter(has_place) {
+            if let Some(own) = member.and_then(|it| view.endpoint_of(it)).filter(has_seat) {
                 warn!(
                     validator = own.id,
                     key = %own.signer,
@@ -80,7 +83,7 @@ impl Keeper {
     /// long.
     pub(super) async fn look_into_jail(&mut self, view: &L1View) -> Result<bool, BatcherError> {
         let looked = self.turns.jail.is_some_and(|at| at.elapsed() < CHECK_INTERVAL);
-        // Who has turns without the blocks before them has them skipped, and is in jail again.
+        // A validator that is behind would miss its turns and be jailed again.
         let is_behind = view.tip.is_none_or(|tip| self.store.latest() < tip.end_height);
         let jailed: Vec<_> = view
             .validators
@@ -88,7 +91,8 @@ impl Keeper {
             .filter(|v| v.status == ValidatorStatus::Jailed && !(is_behind && v.signer == self.own))
             .collect();
         self.turns.unseated.retain(|id| jailed.iter().any(|it| it.id == *id));
-        if looked || jailed.is_empty() || !view.launched || !keeps_votes(view) {
+        let keeps_votes = view.config.is_some_and(|config| config.capabilities.jail_keeps_votes());
+        if looked || jailed.is_empty() || !view.launched || !keeps_votes {
             return Ok(false);
         }
         self.turns.jail = Some(Instant::now());
@@ -135,14 +139,9 @@ impl Keeper {
     }
 }
 
-/// Whether the contract refuses because a validator is in jail and no candidate. An endpoint that
-/// is behind names another status.
+/// Whether the contract rejected the call because the validator is jailed and no longer a candidate.
+/// An endpoint that is behind reports another status.
 fn is_unseated(error: &L1Error) -> bool {
     let L1Error::Reverted(reverted) = error else { return false };
     matches!(reverted.error.as_deref(), Some(ContractError::WrongStatus(wrong)) if ValidatorStatus::from(wrong.status) == ValidatorStatus::Jailed)
-}
-
-/// Whether the contracts leave validators in jail their votes, and ask after a halt who is there.
-fn keeps_votes(view: &L1View) -> bool {
-    view.config.is_some_and(|config| config.release >= ContractRelease::V0_2)
 }

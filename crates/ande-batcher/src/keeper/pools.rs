@@ -48,7 +48,9 @@ impl Keeper {
             }
             let call = TxRequest::call(*owner, recordSlashCall.abi_encode().into());
             let request = TxRequest { gas_limit: Some(RECORD_GAS), ..call };
-            match Sent::of(self.transactions.send(&format!("slash:{owner}"), &request).await)? {
+            match Sent::from_result(
+                self.transactions.send(&format!("slash:{owner}"), &request).await,
+            )? {
                 Sent::Done => {
                     info!(validator = id, pool = %owner, "recorded the slash in the pool")
                 }

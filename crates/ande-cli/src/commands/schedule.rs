@@ -2,6 +2,7 @@
 
 use alloy::primitives::Address;
 use ande_contracts::AndeSequencerCoordinator;
+use ande_l1::ConsensusCapabilities;
 use ande_primitives::{ScheduleMode, Term};
 use clap::Args;
 use eyre::{Result, bail, ensure};
@@ -66,6 +67,9 @@ impl ScheduleArgs {
         }
         let first = consensus.windowOf(from).call().await.map_err(refused)?;
         let frozen = consensus.lastFrozenEpoch().call().await.map_err(refused)?;
+        let version = consensus.version().call().await.map_err(refused)?;
+        let has_modes = ConsensusCapabilities::from_version(&version)
+            .is_none_or(ConsensusCapabilities::has_schedule_mode_per_set);
         let mut turns = Vec::new();
         for window in (first..).take(usize::try_from(self.windows)?) {
             // The first window begins with block 0, which nobody proposes.
@@ -74,9 +78,9 @@ impl ScheduleArgs {
             let epoch = consensus.epochOf(from_height).call().await.map_err(refused)?;
             let to_height = begin.saturating_add(rotation - 1);
             let proposer = if epoch <= frozen {
-                // Older contracts have neither this function nor the standing mode.
-                let mode = consensus.scheduleModeOf(epoch).call().await;
-                let stays = mode.is_ok_and(|mode| mode == ScheduleMode::Standing as u8);
+                let stays = has_modes
+                    && consensus.scheduleModeOf(epoch).call().await.map_err(refused)?
+                        == ScheduleMode::Standing as u8;
                 let goes_on = to_height >= next && (stays || window == term.window().0);
                 let skip = if goes_on { term.skip().0 } else { 0 };
                 Some(consensus.proposerAt_1(from_height, skip).call().await.map_err(refused)?)

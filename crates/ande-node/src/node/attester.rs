@@ -162,7 +162,7 @@ impl Attester {
         self.check_alarm()?;
         let Some(bridge) = self.l1.borrow().bridge.clone() else { return Ok(None) };
         let Some(verifier) = bridge.guard.as_ref().map(|guard| guard.verifier) else {
-            let reason = "the bridge is from v0.2.0 and needs no attestations";
+            let reason = "the bridge has no verifier and needs no attestations";
             return Err(Unattested::Rejected(reason.into()));
         };
         if let Some(known) = progress.signed.get(&index).filter(|it| it.verifier == verifier) {

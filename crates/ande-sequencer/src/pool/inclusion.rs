@@ -59,7 +59,7 @@ mod tests {
     use std::time::Instant;
 
     use alloy_primitives::{Address, B256, U256};
-    use ande_l1::{ContractConfig, ContractRelease, ValidatorInfo, ValidatorStatus};
+    use ande_l1::{ConsensusCapabilities, ContractConfig, ValidatorInfo, ValidatorStatus};
     use ande_primitives::{QuorumFraction, ScheduleMode, ScheduleRules};
 
     use super::*;
@@ -79,7 +79,7 @@ mod tests {
             latest_seen: Some(Instant::now() + Duration::from_secs(HOUR)),
             accepted_at: Some(0),
             config: Some(ContractConfig {
-                release: ContractRelease::V0_3,
+                capabilities: ConsensusCapabilities::ALL,
                 l2_chain_id: 1,
                 rules: ScheduleRules::new(ScheduleMode::RoundRobin, 2, 2, 1).unwrap(),
                 quorum: QuorumFraction::MAJORITY,

@@ -6,12 +6,12 @@
 
 use std::time::Duration;
 
-use alloy::{eips::BlockId, sol_types::SolCall as _};
+use alloy::eips::BlockId;
 use alloy_primitives::Address;
 use ande_config::NodeConfig;
 use ande_contracts::AndeBridge::{exitStateCall, hasMovedCall};
 use ande_execution::EvmReader;
-use ande_l1::{L1Config, L1Error, L1Reader};
+use ande_l1::{BridgeCapabilities, L1Config, L1Error, L1Reader};
 use ande_primitives::{Height, with_causes};
 use ande_store::{Store, StoreError};
 use tokio::time::Instant;
@@ -124,16 +124,9 @@ async fn read_exit_height(l1: &L1Config, bridge: Address) -> Result<u64, L1Error
     let reader = L1Reader::connect(l1.clone())?;
     let at = BlockId::hash(reader.final_block().await?.hash);
     let client = reader.client().by_majority();
-    match client.call(bridge, &exitStateCall {}, at).await {
-        Ok(_) if client.call(bridge, &hasMovedCall {}, at).await? => Ok(NO_EXIT),
-        Ok(state) => Ok(state.height),
-        // A bridge of v0.2.0 lacks the function. Endpoints word a revert in different ways, and
-        // mistaking another error for one would prune the exit state, so the code decides.
-        Err(error @ (L1Error::Reverted(_) | L1Error::Rpc { .. })) => {
-            let code = client.code_at(bridge, at).await?;
-            let has_exit = code.windows(4).any(|bytes| bytes == exitStateCall::SELECTOR);
-            if has_exit || code.is_empty() { Err(error) } else { Ok(NO_EXIT) }
-        }
-        Err(error) => Err(error),
+    let has_exit = BridgeCapabilities::read(&client, bridge, at).await?.has_exit();
+    if !has_exit || client.call(bridge, &hasMovedCall {}, at).await? {
+        return Ok(NO_EXIT);
     }
+    Ok(client.call(bridge, &exitStateCall {}, at).await?.height)
 }

@@ -29,10 +29,11 @@ use super::*;
 use crate::execution::{self, Execution};
 
 const BRIDGE: Address = Address::repeat_byte(0xb0);
-/// Returns the storage slot that the first word of the calldata names, and a zero word.
-const STAND_IN: &str = "0x5f35545f5260405ff3";
-/// Reverts, as a bridge of v0.2.0 does for `exitState()`.
-const RELEASED: &str = "0x5f5ffd";
+/// Returns the storage slot that the first word of the calldata names, and a zero word. The code ends
+/// with an unreachable `PUSH4` of the selector of `verifier()`, which gives it all capabilities.
+const STAND_IN: &str = "0x5f35545f5260405ff3632b7ac3f3";
+/// Reverts on every call, and has no capabilities.
+const WITHOUT_EXIT: &str = "0x5f5ffd";
 const KEPT_BLOCKS: u64 = 2;
 
 fn holder() -> PrivateKeySigner {
@@ -226,7 +227,7 @@ async fn pruning_follows_the_exit_state_and_ignores_a_bridge_without_one() {
         set_exit_height(&anvil, exit).await;
         assert_eq!(kept().await, expected);
     }
-    for code in [STAND_IN, RELEASED] {
+    for code in [STAND_IN, WITHOUT_EXIT] {
         set_bridge(&anvil, STAND_IN, AndeBridge::hasMovedCall::SELECTOR, 0).await;
         set_exit_height(&anvil, 3).await;
         assert_eq!(kept().await, 3);
@@ -240,7 +241,7 @@ async fn pruning_follows_the_exit_state_and_ignores_a_bridge_without_one() {
 #[tokio::test]
 async fn withdrawals_outlive_their_receipts_on_a_bridge_without_an_exit() {
     let (dir, anvil) = (tempfile::tempdir().unwrap(), Anvil::start().await);
-    set_bridge(&anvil, RELEASED, AndeBridge::hasMovedCall::SELECTOR, 0).await;
+    set_bridge(&anvil, WITHOUT_EXIT, AndeBridge::hasMovedCall::SELECTOR, 0).await;
     let mut node = Node::start(&configure(dir.path(), &anvil)).await;
     node.grow(5).await;
     assert_eq!(node.advance().await, 5);

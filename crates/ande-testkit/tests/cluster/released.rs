@@ -296,9 +296,7 @@ async fn a_chain_of_v0_2_opens_imports_pays_its_withdrawal_and_switches_fees_on(
         "{manifest}"
     );
     let warnings = Devnet::warnings(&dir.join("node-1")).await?;
-    for check in ["consensus-quorum", "consensus-rewards", "bridge-theft", "bridge-loss"] {
-        ensure!(warnings.contains(&format!("old-{check}")), "{check} is not in {warnings:?}");
-    }
+    ensure!(warnings.contains(&"bridge-unprotected".to_owned()), "{warnings:?}");
     posts(&network.nodes()?[0], before).await?;
     switches_fees_on(&network, &dir).await?;
     for node in network.nodes()? {

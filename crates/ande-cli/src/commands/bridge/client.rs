@@ -7,6 +7,7 @@ use alloy::{
 };
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
 use ande_execution::GATE;
+use ande_l1::BridgeCapabilities;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use url::Url;
@@ -38,6 +39,7 @@ pub(super) struct Endpoints {
 pub(super) struct BridgeClient {
     pub(super) bridge: AndeBridgeInstance<DynProvider>,
     pub(super) gate: AndeGateInstance<DynProvider>,
+    pub(super) capabilities: BridgeCapabilities,
 }
 
 impl Endpoints {
@@ -87,11 +89,14 @@ impl Endpoints {
                  another chain or is dishonest; pass another --node"
             );
         }
+        let code = l1.get_code_at(bridge).await?;
         ensure!(
-            !l1.get_code_at(bridge).await?.is_empty(),
+            !code.is_empty(),
             "the genesis names the bridge {bridge}, but L1 has no contract at that address"
         );
-        Ok((BridgeClient { bridge: AndeBridgeInstance::new(bridge, l1), gate }, trusted.is_some()))
+        let (bridge, capabilities) =
+            (AndeBridgeInstance::new(bridge, l1), BridgeCapabilities::from_code(&code));
+        Ok((BridgeClient { bridge, gate, capabilities }, trusted.is_some()))
     }
 }
 
@@ -107,14 +112,14 @@ impl BridgeClient {
         Ok(block.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp)
     }
 
-    /// Returns whether the bridge has ended. A bridge of v0.2.0 cannot end.
+    /// Returns whether the bridge has ended. A bridge without an exit cannot end.
     pub(super) async fn has_ended(&self) -> Result<bool> {
-        Ok(unless_reverted(self.bridge.hasEnded().call().await)?.unwrap_or(false))
+        Ok(self.capabilities.has_exit() && self.bridge.hasEnded().call().await?)
     }
 }
 
-/// Returns `None` if the call reverted, which is how a contract of v0.2.0 responds to a newer
-/// function. Any other failure stays an error, so that an outage never skips a check.
+/// Returns `None` if the call reverted. Any other failure stays an error, so that an outage never
+/// skips a check.
 pub(crate) fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
     // Clients differ in how they report a revert without data.
     let is_revert = |text: &str| text.to_lowercase().contains("revert");

@@ -3,14 +3,15 @@
 
 use alloy::{
     primitives::{Address, U256},
-    providers::DynProvider,
+    providers::{DynProvider, Provider as _},
 };
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeTokenBridge};
+use ande_l1::token_bridge_queues_debts;
 use eyre::Result;
 use serde::Serialize;
 
 use super::{
-    client::{BridgeClient, unless_failed, unless_reverted},
+    client::{BridgeClient, unless_failed},
     token::Unit,
 };
 use crate::amount::format_tokens;
@@ -25,7 +26,7 @@ pub(super) struct Debt {
     /// The part that `collect` would pay now.
     collectable: U256,
     /// Other accounts' debts that still wait after today's limit. The contract does not tell which
-    /// of them are ahead. `None` on v0.2.0, which pays debts in no order.
+    /// of them are ahead. `None` if the contract pays debts in no order.
     ahead_at_most: Option<U256>,
     /// The part of today's limit that nobody has used.
     left_today: U256,
@@ -45,9 +46,16 @@ impl BridgeClient {
             return Ok(None);
         }
         let left_today = payer.leftToday().call().await?;
-        let collectable = unless_reverted(payer.collectable(to).call().await)?;
-        let collectable = collectable.unwrap_or(amount.min(left_today));
-        let backlog = unless_reverted(payer.backlog().call().await)?;
+        let queues_debts = if is_ether {
+            self.capabilities.queues_debts()
+        } else {
+            token_bridge_queues_debts(&l1.get_code_at(by).await?)
+        };
+        let (collectable, backlog) = if queues_debts {
+            (payer.collectable(to).call().await?, Some(payer.backlog().call().await?))
+        } else {
+            (amount.min(left_today), None)
+        };
         let own_backlog = amount.saturating_sub(collectable);
         let ahead_at_most =
             backlog.map(|all| all.saturating_sub(left_today).saturating_sub(own_backlog));
@@ -98,11 +106,13 @@ mod tests {
     async fn debt(left: u64, queue: Option<(u64, u64)>) -> Debt {
         let l1 = Responses::default();
         l1.returns(wei(30)).returns(wei(left));
-        match queue {
-            Some((collectable, backlog)) => l1.returns(wei(collectable)).returns(wei(backlog)),
-            None => l1.reverts().reverts(),
+        let rollup = Responses::default();
+        let client = match queue {
+            Some((collectable, backlog)) => {
+                l1.returns(wei(collectable)).returns(wei(backlog)).client(&rollup)
+            }
+            None => l1.client_without_capabilities(&rollup),
         };
-        let client = l1.client(&Responses::default());
         client.debt(*client.bridge.address(), Address::ZERO).await.unwrap().unwrap()
     }
 

@@ -59,7 +59,7 @@ impl TransferArgs {
 
     async fn deposit_ether(
         &self,
-        (BridgeClient { bridge, gate }, sender): (&BridgeClient, &Sender),
+        (BridgeClient { bridge, gate, .. }, sender): (&BridgeClient, &Sender),
         to: Address,
     ) -> Result<Option<TransactionReceipt>> {
         let amount = parse_tokens(&self.amount)?;

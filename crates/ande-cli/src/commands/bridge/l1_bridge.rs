@@ -11,7 +11,7 @@ use alloy::{
 use ande_config::{Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeBridge;
 use ande_forks::date;
-use ande_l1::L1Client;
+use ande_l1::{BridgeCapabilities, L1Client};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
@@ -131,15 +131,14 @@ impl L1Bridge {
     /// Reads the bridge's progress towards its end.
     ///
     /// # Errors
-    /// The bridge has no exit, because it is of v0.2.0 or has a successor.
+    /// The bridge has no exit, or a successor has taken over.
     pub(super) async fn ending(&self) -> Result<Ending> {
-        // Endpoints word a revert in different ways, so the code decides.
-        let code = self.client.code(self.address).await?;
+        let capabilities =
+            BridgeCapabilities::read(&self.client, self.address, BlockId::latest()).await?;
         ensure!(
-            code.windows(4).any(|bytes| bytes == AndeBridge::exitStateCall::SELECTOR),
-            "the bridge at {} is of v0.2.0 and has no exit: it cannot be ended. Only `ande bridge \
-             claim` for a recorded withdrawal, or a successor that the chain's owner names, \
-             releases its funds",
+            capabilities.has_exit(),
+            "the bridge at {} has no exit: it cannot be ended. Only `ande bridge claim` for a \
+             recorded withdrawal, or a successor that the chain's owner names, releases its funds",
             self.address
         );
         if self.ask(&AndeBridge::hasMovedCall {}).await? {

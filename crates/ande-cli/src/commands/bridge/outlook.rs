@@ -5,7 +5,7 @@ use ande_forks::date;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use super::client::{BridgeClient, unless_reverted};
+use super::client::BridgeClient;
 
 pub(super) const ENDED: &str = "the bridge has ended; recover your funds with `ande bridge exit`";
 /// A deposit needs `--force` if anyone can end the bridge within this many days.
@@ -24,7 +24,7 @@ pub(super) struct Outlook {
     has_moved: bool,
     pending_verifier: Option<Address>,
     verifier_changes_at: Option<u64>,
-    /// `None` on v0.2.0, and before the first deposit.
+    /// `None` before the first deposit, and for a bridge without an exit.
     ends_at: Option<u64>,
     has_ended: bool,
 }
@@ -33,9 +33,13 @@ impl Outlook {
     pub(super) async fn read(client: &BridgeClient) -> Result<Self> {
         let (bridge, now) = (&client.bridge, client.l1_time().await?);
         let state = bridge.state().call().await?;
-        let verifier = unless_reverted(bridge.pendingVerifier().call().await)?;
-        let verifier = verifier.filter(|it| !it.next.is_zero());
-        let ends_at = unless_reverted(bridge.endsAt().call().await)?;
+        let verifier = if client.capabilities.has_verifier() {
+            Some(bridge.pendingVerifier().call().await?).filter(|pending| !pending.next.is_zero())
+        } else {
+            None
+        };
+        let ends_at =
+            if client.capabilities.has_exit() { Some(bridge.endsAt().call().await?) } else { None };
         Ok(Self {
             now,
             delay_seconds: state.delay,

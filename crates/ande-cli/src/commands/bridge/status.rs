@@ -63,7 +63,7 @@ struct ReadyRecord {
     state_root: B256,
 }
 
-/// The values that a bridge of v0.2.0 lacks are `None` there.
+/// A value is `None` if the bridge lacks the capability that it belongs to.
 #[derive(Debug, Serialize)]
 struct Status {
     bridge: Address,
@@ -113,14 +113,24 @@ impl StatusArgs {
 
 impl Status {
     async fn read(client: &BridgeClient) -> Result<Self> {
-        let BridgeClient { bridge, gate } = client;
+        let BridgeClient { bridge, gate, capabilities } = client;
         let l1 = bridge.provider();
-        let verifier = unless_reverted(bridge.verifier().call().await)?;
+        let verifier =
+            if capabilities.has_verifier() { Some(bridge.verifier().call().await?) } else { None };
         let committee = match verifier {
             Some(it) => unless_failed(AndeAttesters::new(it, l1).committee().call().await)?,
             None => None,
         };
-        let ready = unless_reverted(bridge.exitState().call().await)?.filter(|it| it.height != 0);
+        let ready = if capabilities.has_exit() {
+            Some(bridge.exitState().call().await?).filter(|state| state.height != 0)
+        } else {
+            None
+        };
+        let (total_owed, backlog) = if capabilities.queues_debts() {
+            (Some(bridge.totalOwed().call().await?), Some(bridge.backlog().call().await?))
+        } else {
+            (None, None)
+        };
         Ok(Self {
             bridge: *bridge.address(),
             gate: *gate.address(),
@@ -133,8 +143,8 @@ impl Status {
             arrived: gate.arrived().call().await?,
             undelivered: gate.undelivered().call().await?,
             withdrawals: gate.sent().call().await?,
-            total_owed: unless_reverted(bridge.totalOwed().call().await)?,
-            backlog: unless_reverted(bridge.backlog().call().await)?,
+            total_owed,
+            backlog,
             verifier,
             attesters: committee
                 .map(|it| Attesters { keys: it.keys, threshold: it.threshold.saturating_to() }),

@@ -7,6 +7,7 @@ use alloy::{
     sol_types::SolValue,
 };
 use ande_contracts::{AndeBridge, AndeGate};
+use ande_l1::BridgeCapabilities;
 use serde::Serialize;
 
 use super::client::BridgeClient;
@@ -38,17 +39,23 @@ impl Responses {
         self
     }
 
-    pub(super) fn reverts(&self) -> &Self {
-        self.fails("execution reverted")
-    }
-
     /// Creates a client with these responses from L1.
     pub(super) fn client(&self, rollup: &Self) -> BridgeClient {
+        self.client_with_code(rollup, &AndeBridge::DEPLOYED_BYTECODE)
+    }
+
+    /// Like [`Self::client`], but the bridge has no capabilities.
+    pub(super) fn client_without_capabilities(&self, rollup: &Self) -> BridgeClient {
+        self.client_with_code(rollup, &[])
+    }
+
+    fn client_with_code(&self, rollup: &Self, code: &[u8]) -> BridgeClient {
         let [l1, rollup] = [self, rollup]
             .map(|it| ProviderBuilder::new().connect_mocked_client(it.0.clone()).erased());
         BridgeClient {
             bridge: AndeBridge::new(BRIDGE, l1),
             gate: AndeGate::new(ande_execution::GATE, rollup),
+            capabilities: BridgeCapabilities::from_code(code),
         }
     }
 }

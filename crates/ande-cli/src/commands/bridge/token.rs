@@ -11,7 +11,7 @@ use ande_contracts::{
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use super::client::{BridgeClient, unless_failed, unless_reverted};
+use super::client::{BridgeClient, unless_failed};
 use crate::amount::format_units;
 
 /// Maximum decimals that `AndeTokenFactory` accepts.
@@ -90,10 +90,11 @@ impl BridgeClient {
     /// Finds the token factory and checks that it belongs to this bridge.
     pub(super) async fn factory(&self) -> Result<Factory<'_>> {
         let (l1, bridge) = (self.bridge.provider(), *self.bridge.address());
-        let address = unless_reverted(self.bridge.tokenFactory().call().await)?.wrap_err(
-            "this bridge is of v0.2.0 and has no token factory; call the contracts of the token's \
-             pair with `cast`",
-        )?;
+        ensure!(
+            self.capabilities.has_token_factory(),
+            "this bridge has no token factory; call the contracts of the token's pair with `cast`"
+        );
+        let address = self.bridge.tokenFactory().call().await?;
         ensure!(
             !l1.get_code_at(address).await?.is_empty(),
             "the bridge's token factory {address} is not deployed; ask the chain's owner"
@@ -168,7 +169,8 @@ mod tests {
         let error = async |l1: &Responses| {
             l1.client(&Responses::default()).factory().await.err().unwrap().to_string()
         };
-        assert!(error(l1.reverts()).await.contains("v0.2.0"));
+        let client = l1.client_without_capabilities(&Responses::default());
+        assert!(client.factory().await.err().unwrap().to_string().contains("no token factory"));
         assert!(error(l1.returns(other).json("0x")).await.contains("not deployed"));
         assert!(error(l1.returns(other).json("0x00").returns(other)).await.contains("not belong"));
     }

@@ -64,7 +64,7 @@ impl TransferArgs {
     }
 
     async fn ether_withdrawal(&self, client: &BridgeClient, to: Address) -> Result<Call> {
-        let (BridgeClient { bridge, gate }, value) = (client, parse_tokens(&self.amount)?);
+        let (BridgeClient { bridge, gate, .. }, value) = (client, parse_tokens(&self.amount)?);
         check_accepts_ether((bridge.provider(), *bridge.address()), to, value, self.force).await?;
         let held = bridge.provider().get_balance(*bridge.address()).await?;
         ensure!(

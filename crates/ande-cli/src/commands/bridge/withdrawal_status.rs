@@ -11,7 +11,7 @@ use eyre::{ContextCompat as _, Result, bail};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    client::{BridgeClient, PRUNED, unless_reverted},
+    client::{BridgeClient, PRUNED},
     debt::Debt,
     outlook::ENDED,
 };
@@ -38,9 +38,12 @@ pub(super) struct Withdrawal {
     /// Whether the node still names a record that L1 does not have.
     #[serde(skip_deserializing)]
     struck: bool,
-    /// `None` on v0.2.0, where the bridge has no attesters and cannot end.
+    /// `None` if the bridge has no exit.
     #[serde(skip_deserializing)]
     bridge_ended: Option<bool>,
+    /// Whether the bridge records a root only after its verifier has accepted it.
+    #[serde(skip)]
+    needs_verifier: bool,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -105,7 +108,7 @@ impl Withdrawal {
                 "waits for a new record: the guardian struck its record, or --l1-rpc lags"
                     .to_owned()
             }
-            State::Posted if self.bridge_ended.is_some() && self.record.is_none() => {
+            State::Posted if self.needs_verifier && self.record.is_none() => {
                 "waits for attesters".to_owned()
             }
             State::Posted => "waits for its root to be recorded".to_owned(),
@@ -144,11 +147,15 @@ impl BridgeClient {
             found => found?,
         };
         let mut found = found.wrap_err_with(|| format!("the rollup has no withdrawal {number}"))?;
-        found.bridge_ended = unless_reverted(self.bridge.hasEnded().call().await)?;
+        found.needs_verifier = self.capabilities.has_verifier();
+        if self.capabilities.has_exit() {
+            found.bridge_ended = Some(self.bridge.hasEnded().call().await?);
+        }
         // A forged message can use up an honest message's number, but not its leaf.
-        let is_claimed = match found.bridge_ended {
-            Some(_) => self.bridge.claimedLeaf(found.message.leaf()).call().await?,
-            None => self.bridge.claimed(number).call().await?,
+        let is_claimed = if self.capabilities.tracks_claimed_leaves() {
+            self.bridge.claimedLeaf(found.message.leaf()).call().await?
+        } else {
+            self.bridge.claimed(number).call().await?
         };
         if is_claimed {
             found.state = State::Claimed;
@@ -193,8 +200,8 @@ mod tests {
 
     use super::{super::test_support::Responses, *};
 
-    /// Describes a withdrawal of ether that the node reports in `state`.
-    async fn words(state: &str, l1: &Responses) -> Result<String> {
+    /// Returns a node that reports a withdrawal of ether in `state`.
+    fn node(state: &str) -> Responses {
         let (rollup, zero) = (Responses::default(), Address::ZERO);
         let claim = Bytes::from(AndeBridge::claimCall::default().abi_encode());
         rollup.json(json!({
@@ -203,7 +210,12 @@ mod tests {
             "state": state,
             "claim": claim,
         }));
-        Ok(l1.client(&rollup).withdrawal(0).await?.words())
+        rollup
+    }
+
+    /// Describes a withdrawal of ether that the node reports in `state`.
+    async fn words(state: &str, l1: &Responses) -> Result<String> {
+        Ok(l1.client(&node(state)).withdrawal(0).await?.words())
     }
 
     #[tokio::test]
@@ -226,10 +238,16 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_a_revert_marks_a_bridge_as_v0_2() {
+    async fn a_bridge_without_a_verifier_waits_for_no_attesters() {
         let l1 = Responses::default();
-        let posted = words("posted", l1.reverts().returns(false)).await.unwrap();
+        let client = l1.returns(false).client_without_capabilities(&node("posted"));
+        let posted = client.withdrawal(0).await.unwrap().words();
         assert_eq!(posted, "waits for its root to be recorded");
+    }
+
+    #[tokio::test]
+    async fn an_l1_failure_does_not_skip_the_check_for_the_end() {
+        let l1 = Responses::default();
         assert!(words("posted", l1.fails("header not found").returns(false)).await.is_err());
     }
 }

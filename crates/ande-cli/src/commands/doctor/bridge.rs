@@ -3,14 +3,11 @@
 use alloy::{eips::BlockId, primitives::Address};
 use ande_config::{Genesis, NodeConfig};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator};
-use ande_l1::{L1Client, L1Error};
+use ande_l1::{BridgeCapabilities, L1Client, L1Error};
 use futures::future::join_all;
 use serde_json::json;
 
-use super::{
-    finding::{Findings, whole},
-    known_faults,
-};
+use super::finding::{Findings, whole};
 use crate::{nodes::call_node, output::plain};
 
 const DAY: u64 = 86_400;
@@ -43,14 +40,18 @@ async fn examine(
 ) -> Result<(), L1Error> {
     let (l1, at) = (&config.l1, BlockId::latest());
     let client = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
-    let verifier = match client.call(bridge, &AndeBridge::verifierCall {}, at).await {
-        Err(L1Error::Reverted(_)) => {
-            known_faults::bridge(findings);
-            membership(attester, &[], findings);
-            return Ok(());
-        }
-        verifier => verifier?,
-    };
+    if !BridgeCapabilities::read(&client, bridge, at).await?.has_verifier() {
+        findings.warning(
+            "bridge-unprotected",
+            "the bridge has no attesters and no exit, so a quorum can steal its funds unless the \
+             guardian pauses in time, and a wrong successor can lock them permanently",
+            "never renounce ownership, name only AndeLastState as the successor, withdraw tokens \
+             only with `withdraw`, and move to a new chain: docs/operators/upgrading.md",
+        );
+        membership(attester, &[], findings);
+        return Ok(());
+    }
+    let verifier = client.call(bridge, &AndeBridge::verifierCall {}, at).await?;
     if client.call(bridge, &AndeBridge::hasMovedCall {}, at).await? {
         findings.note("bridge-moved", "the bridge has handed over to its successor".to_owned());
         return Ok(());

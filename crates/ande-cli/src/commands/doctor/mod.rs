@@ -9,7 +9,6 @@ mod fees;
 mod files;
 mod finding;
 mod forks;
-mod known_faults;
 mod l1_endpoints;
 mod machine;
 mod members;
@@ -133,7 +132,6 @@ impl DoctorArgs {
             signer::funds(config, findings).await;
             chain::poster(config, &keys, balance, findings).await;
             l1_endpoints::check(config, keys.poster, findings).await;
-            known_faults::consensus(config, findings).await;
             bridge::check(&direct, config, keys.attester, findings).await;
         }
     }

@@ -284,7 +284,7 @@ async fn deploy_unused_bridge(cluster: &TestCluster, user: &User) -> Result<Addr
     Ok(address)
 }
 
-/// A bridge without a ready record returns its deposits, and a bridge of v0.2.0 has no exit.
+/// A bridge without a ready record returns its deposits, and a bridge without an exit cannot end.
 async fn bridges_without_a_state(
     cluster: &TestCluster,
     user: &User,
@@ -297,7 +297,7 @@ async fn bridges_without_a_state(
     // This code responds to `state()`, and lacks the newer functions.
     let _: Value = l1.raw_request("anvil_setCode".into(), json!([unused, "0x60805ff3"])).await?;
     for command in ["end", "exit"] {
-        user.expect(&format!("{command} {flags}"), 1, &["is of v0.2.0 and has no exit"]).await?;
+        user.expect(&format!("{command} {flags}"), 1, &["has no exit: it cannot be ended"]).await?;
     }
     Ok(())
 }

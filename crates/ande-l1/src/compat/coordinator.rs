@@ -1,12 +1,29 @@
-//! The calls inside a transaction, which only a trace shows.
+//! Substitutes for the functions and events that earlier coordinators lack. The owner can replace
+//! the coordinator, so its capabilities are not cached.
 
-use alloy::primitives::{Address, B256, Bytes};
+use alloy::{
+    eips::BlockId,
+    primitives::{Address, B256, Bytes},
+};
+use ande_contracts::AndeSequencerCoordinator::recoveryEndCall;
 use serde::Deserialize;
 use serde_json::json;
 
 use crate::{L1Client, L1Error};
 
-/// A call as a `callTracer` shows it.
+/// Returns the end of the oldest forced transaction's recovery (rule R195) in Unix seconds. A
+/// coordinator before version 0.4.1 lacks both the function and the rule, so the result is then 0.
+///
+/// # Errors
+/// L1 cannot be read.
+pub async fn recovery_end(client: &L1Client, coordinator: Address) -> Result<u64, L1Error> {
+    match client.call(coordinator, &recoveryEndCall {}, BlockId::latest()).await {
+        Err(L1Error::Reverted(_)) => Ok(0),
+        end => end,
+    }
+}
+
+/// A call in the output of `callTracer`.
 #[derive(Debug, Deserialize)]
 struct Frame {
     #[serde(rename = "type")]
@@ -21,7 +38,7 @@ struct Frame {
 
 impl Frame {
     fn collect(self, contracts: &[Address], inputs: &mut Vec<Bytes>) {
-        // What a call did that failed in the end is taken back.
+        // A failed call reverts its inner calls too.
         if self.error.is_some() {
             return;
         }
@@ -32,19 +49,22 @@ impl Frame {
     }
 }
 
-/// Inputs of the calls of a transaction to these contracts that took effect, by the word of one endpoint.
+/// Returns the inputs of a transaction's successful calls to these coordinators. A coordinator of
+/// v0.1.0 emits no `BatchRelayed`, so only a trace shows a batch that another contract submitted.
+/// The trace comes from a single endpoint, so the caller must verify the inputs.
 ///
 /// # Errors
-/// When no endpoint traces the transaction: that takes the `debug` methods, and the state before its block.
-pub async fn inner_calls(
+/// No endpoint traces the transaction. Tracing needs the `debug` methods and the state before the
+/// transaction's block.
+pub async fn trace_submissions(
     client: &L1Client,
     transaction: B256,
-    contracts: &[Address],
+    coordinators: &[Address],
 ) -> Result<Vec<Bytes>, L1Error> {
     let params = (transaction, json!({ "tracer": "callTracer" }));
     let frame: Frame = client.request("debug_traceTransaction", params).await?;
     let mut inputs = Vec::new();
-    frame.collect(contracts, &mut inputs);
+    frame.collect(coordinators, &mut inputs);
     Ok(inputs)
 }
 

@@ -1,0 +1,19 @@
+//! Everything that ANDE knows about the contracts of earlier releases.
+//!
+//! A chain is bound to immutable contracts, so a node must work with those of every release. Only
+//! this module names versions. Other code asks what a deployment can do.
+//!
+//! | Release | Consensus contract | Coordinator | Bridge |
+//! |---|---|---|---|
+//! | v0.1.0 | 0.1 | Emits no `BatchRelayed`, and has no recovery. | None. |
+//! | v0.2.0 | 0.2 or 0.3 | Has no recovery. | Has none of the [`BridgeCapabilities`]. |
+//! | v0.3.0 | 0.4 | Has no recovery. | Has all capabilities. |
+
+mod bridge;
+mod consensus;
+mod coordinator;
+
+pub use bridge::{BridgeCapabilities, token_bridge_queues_debts};
+pub use consensus::ConsensusCapabilities;
+pub(crate) use consensus::check_version;
+pub use coordinator::{recovery_end, trace_submissions};
