@@ -49,13 +49,13 @@ groups:
           description: "The node's clock differs from the clock of Prometheus. Beyond 5 s, other validators do not vote for the node's blocks, or the node does not vote for theirs. If all nodes appear to be off, the clock of Prometheus is wrong."
           runbook: docs/runbooks/AndeClockSkew.md
       - alert: AndeDiskNearlyFull
-        expr: "ande:disk_free:ratio < 0.1"
+        expr: "ande:disk_free:ratio < 0.1 or (ande:disk_free:ratio < 0.5 and predict_linear(ande_node_disk_free_bytes[30m], 6 * 3600) < 0 and ande_node_disk_free_bytes offset 25m)"
         for: 30s
         labels:
           severity: page
         annotations:
-          summary: "less than 10 % of the disk of {{ $labels.instance }} is free"
-          description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
+          summary: "the disk of {{ $labels.instance }} is nearly full"
+          description: "Less than 10 % of the file system that holds the data directory is free, or it will be full within six hours. A node that cannot write stops voting."
           runbook: docs/runbooks/AndeDiskNearlyFull.md
       - alert: AndeHeartbeat
         expr: "vector(1)"
@@ -98,13 +98,13 @@ groups:
           description: "More validators are down, halted or outside the validator set than the set tolerates. The chain stalls until a quorum is back. This alert works only if this Prometheus scrapes every validator."
           runbook: docs/runbooks/AndeQuorumLost.md
       - alert: AndeQuorumAtRisk
-        expr: "ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0"
+        expr: "(ande:validators:missing == ande:validators:tolerated and ande:validators:missing > 0) or (ande:validators:tolerated == 0 and max_over_time(ande:validators:tolerated[1h]) > 0)"
         for: 2m
         labels:
           severity: ticket
         annotations:
           summary: "the loss of one more validator will stall the chain"
-          description: "The number of missing validators equals the number that the validator set tolerates."
+          description: "The number of missing validators equals the number that the validator set tolerates, or the set has lost its fault tolerance within the last hour."
           runbook: docs/runbooks/AndeQuorumAtRisk.md
       - alert: AndeChainStalled
         expr: "changes(ande:chain_height:max[1m]) == 0 unless on () (ande:validators:too_few == 1) unless on () (sum(ande_consensus_paused and ande_consensus_is_validator == 1) > ande:validators:tolerated) unless on () (ande:chain:waiting_for_set == 1)"

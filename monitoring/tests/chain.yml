@@ -350,7 +350,225 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "the loss of one more validator will stall the chain"
-              description: "The number of missing validators equals the number that the validator set tolerates."
+              description: "The number of missing validators equals the number that the validator set tolerates, or the set has lost its fault tolerance within the last hour."
+              runbook: docs/runbooks/AndeQuorumAtRisk.md
+  - name: AndeQuorumAtRisk
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x81'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x20 0x180'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x20 0x180'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x20 0x180'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x20 0x180'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x81'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x81'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x81'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x81'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x81'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x81'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x81'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x81'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x81'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x81'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x81'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x81'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x81'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x81'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x81'}
+    alert_rule_test:
+      - {eval_time: 20m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 20m
+        alertname: AndeQuorumAtRisk
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "the loss of one more validator will stall the chain"
+              description: "The number of missing validators equals the number that the validator set tolerates, or the set has lost its fault tolerance within the last hour."
               runbook: docs/runbooks/AndeQuorumAtRisk.md
   - name: AndeChainStalled
     interval: 15s

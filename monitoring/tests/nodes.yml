@@ -1923,8 +1923,227 @@ tests:
               job: "sequencer"
               instance: "node-4"
             exp_annotations:
-              summary: "less than 10 % of the disk of node-4 is free"
-              description: "The file system that holds the data directory is nearly full. A node that cannot write stops voting."
+              summary: "the disk of node-4 is nearly full"
+              description: "Less than 10 % of the file system that holds the data directory is free, or it will be full within six hours. A node that cannot write stops voting."
+              runbook: docs/runbooks/AndeDiskNearlyFull.md
+  - name: AndeDiskNearlyFull
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x121'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x121'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x121'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x121'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x121'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x121'}
+      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x121'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x121'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x121'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x121'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x121'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x121'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x121'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x121'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x121'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x121'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x121'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x121'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x121'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x121'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x121'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x121'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x121'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x121'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x121'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x121'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x121'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x121'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x121'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x121'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x121'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x121'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x121'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x121'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x121'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x121'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x121'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x121'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x121'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '40e9-1e8x200'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x121'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x121'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x121'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x121'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x121'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x121'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x121'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x121'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x121'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x121'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x121'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x121'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x121'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x121'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x121'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x121'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x121'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x121'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x121'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x121'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x121'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x121'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x121'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x121'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x121'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x121'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x121'}
+    alert_rule_test:
+      - {eval_time: 30m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 30m
+        alertname: AndeDiskNearlyFull
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "the disk of node-4 is nearly full"
+              description: "Less than 10 % of the file system that holds the data directory is free, or it will be full within six hours. A node that cannot write stops voting."
               runbook: docs/runbooks/AndeDiskNearlyFull.md
   - name: AndeHeartbeat
     interval: 15s
