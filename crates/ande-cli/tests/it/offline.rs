@@ -181,8 +181,11 @@ fn errors_about_rejected_input_show_no_secrets() {
     expect(&["keys", "new", &key], &[], "unexpected argument");
     let node = format!("http://me:{PIN}@127.0.0.1:1/{key}");
     for command in ["status", "why-stalled", "pause"] {
-        expect(&[command, "--node", &node], &[], "127.0.0.1:1");
-        expect(&["--json", command, "--node", &node], &[], "127.0.0.1:1");
+        for words in [&[command, "--node", &node][..], &["--json", command, "--node", &node]] {
+            let (_, out, err) = ande(words, &[]);
+            let said = out + &err;
+            assert!(said.contains("127.0.0.1:1") && !said.contains(PIN), "{words:?}: {said}");
+        }
     }
     for host in ["127.0.0.1:1", "localhost:1"] {
         let url = format!("{host}/v3/{key}");
