@@ -297,7 +297,7 @@ async fn a_vote_from_another_process_stops_all_signing() {
     };
     assert!(!notices(&it, 11).await && notices(&it, 12).await);
     assert!(!it.signs(13, 0).await);
-    assert!(it.gate.may_have_signed(&batch(13)).await.unwrap());
+    it.gate.may_have_signed(&batch(13)).await.unwrap_err();
     it.restart();
     it.change(|scene| scene.reports[2] = None);
     assert_eq!(it.after(5_000).await, Some(Wait::Block(Height(12))));
