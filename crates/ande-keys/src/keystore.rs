@@ -202,7 +202,10 @@ fn check(text: &str) -> Result<(), &'static str> {
         }
     };
     if usize::from(length) != KEY_BYTES || !is_bounded {
-        return Err("the keystore's key derivation parameters are not supported");
+        return Err(
+            "the keystore's key derivation parameters are not supported; write it again with \
+                    a current wallet, such as `cast wallet import`",
+        );
     }
     Ok(())
 }
