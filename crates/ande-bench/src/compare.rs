@@ -8,7 +8,8 @@ use alloy::{
     providers::{Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
 };
-use ande_devnet::{L2_CHAIN_ID, SignedTransaction, account_key};
+use ande_deploy::genesis::{L2_CHAIN_ID, account_key};
+use ande_devnet::SignedTransaction;
 use eyre::{ContextCompat as _, Result};
 
 use crate::{

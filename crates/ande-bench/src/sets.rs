@@ -8,8 +8,10 @@ use std::{
 };
 
 use alloy::providers::Provider as _;
+use ande_client::wait::wait_until;
 use ande_contracts::AndeSequencerCoordinator;
-use ande_devnet::{Account, Cluster, L2_CHAIN_ID, wait_until};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::{Account, Cluster};
 use eyre::{ContextCompat as _, Result, bail};
 use serde::Serialize;
 
@@ -105,7 +107,7 @@ async fn rejoin(cluster: &mut Cluster) -> Result<Duration> {
     let (staying, leaving) = (cluster.nodes()[0].rpc()?, cluster.nodes()[1].rpc()?);
     cluster.node_mut(1)?.kill().await?;
     let missed = staying.height().await? + 1;
-    let has = async |rpc: &ande_devnet::Rpc| {
+    let has = async |rpc: &ande_client::rpc::Rpc| {
         wait_until("a node has the next block", LIMIT, async || {
             Ok(rpc.height().await.ok().filter(|it| *it >= missed))
         })

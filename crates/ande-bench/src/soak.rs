@@ -7,7 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{L2_CHAIN_ID, Mode};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::Mode;
 use eyre::{ContextCompat as _, Result, bail};
 use serde::Serialize;
 

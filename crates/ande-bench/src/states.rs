@@ -4,7 +4,8 @@
 use std::{fmt, path::Path, sync::Arc, time::Instant};
 
 use ande_config::Overrides;
-use ande_devnet::{L2_CHAIN_ID, Mode};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::Mode;
 use ande_sync::fetch_snapshot;
 use eyre::Result;
 use serde::Serialize;

@@ -2,6 +2,7 @@
 
 use std::process::ExitCode;
 
+use ande_client::text::note;
 use ande_node::{LONG_VERSION, exit_codes, parse_arguments};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use eyre::Result;
@@ -17,7 +18,7 @@ use crate::{
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
     help::with_grouped_subcommands,
-    output::{BadNews, Output, note},
+    output::{BadNews, Output},
 };
 
 const EXAMPLES: &str = "Examples:\n  \

@@ -5,11 +5,12 @@ use alloy::{
     primitives::{Address, B256, Bytes, U256},
     providers::Provider as _,
 };
+use ande_client::send::refused;
 use ande_primitives::SignerKey;
 use ande_signing::{Statement, StatementSigner};
 use eyre::{ContextCompat as _, Result};
 
-use crate::{deployment::Deployment, send::refused};
+use crate::deployment::Deployment;
 
 /// Validity period of a proof: 30 days, because a Safe's owners or a timelock need days. Only the
 /// owner that the proof names can use it, and only once.

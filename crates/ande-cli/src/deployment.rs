@@ -4,9 +4,10 @@ use std::path::PathBuf;
 
 use alloy::{
     primitives::Address,
-    providers::{DynProvider, Provider as _, ProviderBuilder},
+    providers::{DynProvider, Provider as _},
     signers::local::PrivateKeySigner,
 };
+use ande_client::{provider::provider, send::refused};
 use ande_config::{Genesis, NetworkFile, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
 use ande_execution::EvmGenesis;
@@ -15,8 +16,6 @@ use ande_node::NodeError;
 use ande_primitives::{Domain, ValidatorKey, with_causes};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
-
-use crate::send::refused;
 
 /// Selects a chain by a node's configuration, or by an L1 endpoint with a network file or a contract
 /// address.
@@ -136,7 +135,7 @@ impl ChainArgs {
         );
         if let Some(url) = &self.l1_rpc {
             if node.l1.rpc_urls.len() > 1 {
-                crate::output::note(&format!(
+                ande_client::text::note(&format!(
                     "using only {url} instead of l1.rpc_urls, because --l1-rpc or \
                      CONSENSUS_RPC_URL is set"
                 ));
@@ -189,13 +188,6 @@ impl ChainArgs {
     }
 }
 
-/// Creates a provider for an L1 or L2 endpoint.
-pub(crate) fn provider(url: &Url) -> Result<DynProvider> {
-    Ok(ProviderBuilder::new()
-        .connect_reqwest(ande_http_client::for_rpc(url)?, url.clone())
-        .erased())
-}
-
 async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
     let provider = provider(&url)?;
     let got = provider.get_chain_id().await;
@@ -226,7 +218,7 @@ pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
             bail!("the node would not start with these contracts: {reason}; run `ande doctor`")
         }
         Some(StartProblem::Tolerated(reason)) => {
-            crate::output::note(&format!("{reason}; run `ande doctor`"));
+            ande_client::text::note(&format!("{reason}; run `ande doctor`"));
         }
         None => {}
     }

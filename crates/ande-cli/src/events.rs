@@ -7,12 +7,13 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
+use ande_client::text::note;
 use ande_contracts::AndeConsensus::OwnershipTransferred;
 use ande_l1::{L1Client, LogSpan};
 use clap::Args;
 use eyre::Result;
 
-use crate::{deployment::Deployment, output::note};
+use crate::deployment::Deployment;
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);

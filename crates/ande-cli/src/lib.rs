@@ -38,8 +38,6 @@
 //! To add a subcommand, add a variant to `Command` in `cli.rs` and its name to a group in
 //! `help.rs`. A test parses every example in the help.
 
-mod address;
-mod amount;
 mod cli;
 mod commands;
 mod config_file;
@@ -52,10 +50,8 @@ mod help;
 mod nodes;
 mod output;
 mod password;
-mod pending_transaction;
-mod predeploys;
 mod reference;
-mod send;
+mod sender;
 mod validators;
 mod voting_key;
 

@@ -1,13 +1,14 @@
 //! Reads and formats the validators registered in the contract.
 
 use alloy::primitives::{Address, U256};
+use ande_client::{amount::format_tokens, send::refused, text::table};
 use ande_contracts::AndeConsensus::ValidatorView;
 use ande_forks::date;
 use ande_primitives::NodeId;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use crate::{amount::format_tokens, deployment::Deployment, output::table, send::refused};
+use crate::deployment::Deployment;
 
 /// Validators per request.
 const PAGE: u32 = 100;

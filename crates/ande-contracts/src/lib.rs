@@ -12,6 +12,7 @@
 
 mod bindings;
 mod convert;
+mod create2;
 mod error;
 
 pub use bindings::{
@@ -41,4 +42,5 @@ pub use convert::{
     da_pointer_from_sol, da_pointer_to_sol, member, quorum_certificate_from_sol,
     quorum_certificate_to_sol, quorum_fraction, schedule_rules, vote_to_sol,
 };
+pub use create2::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 pub use error::{ContractError, Reverted};

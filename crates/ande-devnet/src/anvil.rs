@@ -6,15 +6,14 @@ use std::{
     time::Duration,
 };
 
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_clock::now_ms;
 use eyre::{Result, bail};
 use serde_json::{Value, json};
 
 use crate::{
     process::{Launch, OnOrphan, Process},
-    rpc::Rpc,
     tools,
-    wait::wait_until,
 };
 
 /// Chain id of the L1, unless another is asked for: the one that tools expect of anvil.

@@ -4,21 +4,19 @@
 use std::path::Path;
 
 use alloy::primitives::{Address, B256, Bytes, U256};
+use ande_client::amount::wei;
 use ande_contracts::{
     AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeSurplus, AndeTokenFactory,
+    CREATE2_FACTORY, CREATE2_FACTORY_CODE,
 };
+use ande_deploy::genesis::{edit_genesis, editable, read_genesis};
 use ande_execution::{BridgeLink, GATE};
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    account::Account,
-    anvil::BANK_KEY,
-    contracts::{STEPS, wei},
-    deployment::Deployment,
-    genesis::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, edit_genesis, editable, read_genesis},
-    testnet::Testnet,
+    account::Account, anvil::BANK_KEY, contracts::STEPS, deployment::Deployment, testnet::Testnet,
 };
 
 /// Seconds between the record of a withdrawal and its claim.
@@ -190,8 +188,9 @@ pub(crate) async fn deploy_bridge(
 mod tests {
     use std::fs;
 
+    use ande_deploy::genesis::{Executor, genesis_file, write_genesis};
+
     use super::*;
-    use crate::genesis::{Executor, genesis_file, write_genesis};
 
     /// Adds the gate to a genesis that has `account` in place of the deterministic deployer.
     fn deployer_after(account: Option<Value>) -> Result<Value> {

@@ -1,15 +1,17 @@
 //! The contracts of a local chain: deployed, configured, validators registered.
 
 use alloy::{
-    primitives::{Address, B256, U256, utils::parse_ether},
+    primitives::{Address, B256, utils::parse_ether},
     providers::Provider as _,
 };
+use ande_client::amount::wei;
 use ande_config::Mode;
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator, AndeToken, RunningChainCoordinator};
+use ande_deploy::nodes::keys::NodeKeys;
 use ande_primitives::QuorumFraction;
 use eyre::{Result, ensure};
 
-use crate::{account::Account, keys::NodeKeys};
+use crate::account::Account;
 
 /// Stake of each validator in whole tokens: the contract's minimum.
 pub(crate) const STAKE: u64 = 1_000;
@@ -191,10 +193,4 @@ pub async fn register(
     let call = consensus.registerValidator(keys.node_id().0, endpoint.to_owned(), wei(tokens));
     account.send("registerValidator", call.into_transaction_request()).await?;
     Ok(consensus.idOfSigner(keys.address()).call().await?)
-}
-
-/// Whole tokens (or ether) in their smallest unit.
-#[must_use]
-pub fn wei(tokens: u64) -> U256 {
-    U256::from(tokens) * U256::from(10u64).pow(U256::from(18u64))
 }

@@ -4,16 +4,19 @@ use std::{fs, path::Path};
 
 use alloy::primitives::{Address, B256};
 use ande_config::Mode;
+use ande_deploy::{
+    fees::Fees,
+    genesis::Executor,
+    nodes::{
+        node_config::{ChainConfig, Members, Validators},
+        ports::NodePorts,
+    },
+};
 use ande_primitives::NodeId;
 use eyre::{Context as _, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    fees::Fees,
-    genesis::Executor,
-    node_config::{ChainConfig, Members, Validators},
-    ports::{NodePorts, Ports},
-};
+use crate::ports::Ports;
 
 /// Name of the file.
 const DEPLOYMENT_FILE: &str = "deployment.json";

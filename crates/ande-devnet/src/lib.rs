@@ -42,25 +42,18 @@ mod cluster;
 mod command;
 mod contracts;
 mod deployment;
-mod fees;
-mod genesis;
 mod haproxy;
-mod interrupts;
-mod keys;
 mod load;
-mod machines;
 mod node;
-mod node_config;
 mod observe;
 mod portal;
 mod ports;
 mod process;
-mod rpc;
+pub mod production;
 mod sponsor;
 mod testnet;
 mod tools;
 mod transaction;
-mod wait;
 
 pub use account::{Account, wait_for_receipt};
 pub use ande_config::Mode;
@@ -70,26 +63,14 @@ pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use bridge::{BridgeContracts, local_surplus, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate};
-pub use contracts::{Contracts, DeployPlan, deploy, fund, register, wei};
+pub use contracts::{Contracts, DeployPlan, deploy, fund, register};
 pub use deployment::{Deployment, Registered};
-pub use fees::Fees;
-pub use genesis::{
-    CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, FUNDED_ACCOUNTS, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
-    account_key, add_accounts, empty_genesis, genesis_file, reject_test_genesis, write_genesis,
-};
-pub use interrupts::Interrupts;
-pub use keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE};
 pub use load::{Acknowledged, LOAD_SENDERS, Load, LoadCounts, LoadPlan, LoadReport};
-pub use machines::{
-    Machine, MachinesOptions, check_cluster_genesis, init_machines, write_cluster_genesis,
-};
 pub use node::Node;
-pub use node_config::NodeSettings;
 pub use observe::Observation;
 pub use portal::PORTAL_MISSING;
-pub use ports::{NodePorts, Ports, is_loopback};
+pub use ports::Ports;
 pub use process::{Launch, OnOrphan, Process};
-pub use rpc::{BlockTag, EthBlock, Hex, Rpc, RpcError};
 pub use sponsor::local_sponsor;
 pub use testnet::{
     ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetAttester, TestnetContracts,
@@ -100,4 +81,3 @@ pub use tools::{
     signer_binary,
 };
 pub use transaction::{SignedTransaction, Wallet, sign};
-pub use wait::wait_until;

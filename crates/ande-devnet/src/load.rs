@@ -13,13 +13,11 @@ use std::{
 };
 
 use alloy::primitives::B256;
+use ande_client::rpc::{Rpc, RpcError};
 use eyre::{Result, ensure, eyre};
 use tokio::{sync::Semaphore, task::JoinHandle};
 
-use crate::{
-    rpc::{Rpc, RpcError},
-    transaction::{SignedTransaction, Wallet},
-};
+use crate::transaction::{SignedTransaction, Wallet};
 
 /// Accounts that make a load.
 pub const LOAD_SENDERS: usize = 32;

@@ -7,16 +7,21 @@ use std::{
 };
 
 use alloy::primitives::Address;
+use ande_client::rpc::Rpc;
+use ande_deploy::{
+    genesis::GENESIS_FILE,
+    nodes::{
+        keys::NodeKeys,
+        node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
+        ports::NodePorts,
+    },
+};
+use ande_keys::ATTESTER_KEY_FILE;
 use eyre::{Result, eyre};
 
 use crate::{
     deployment::Deployment,
-    genesis::GENESIS_FILE,
-    keys::{ATTESTER_KEY_FILE, NodeKeys},
-    node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
-    ports::NodePorts,
     process::{Launch, OnOrphan, Process},
-    rpc::Rpc,
 };
 
 const LOG_FILE: &str = "node.log";

@@ -1,37 +1,18 @@
 //! Ports of a cluster.
 
-use std::net::IpAddr;
-
+use ande_deploy::nodes::ports::NodePorts;
 use ande_test_ports::{is_free, reserve};
 use eyre::{Result, bail, eyre};
 use serde::{Deserialize, Serialize};
 
 use crate::node::{attester_name, node_name};
 
-const RPC: u16 = 8545;
-const P2P: u16 = 30303;
-const OPS: u16 = 9090;
-/// Prometheus listens here; node metrics step over it.
-const PROMETHEUS: u16 = 9093;
 const SETTLEMENT: u16 = 18545;
 const LB_RPC: u16 = 8080;
 const LB_WS: u16 = 8081;
 const LB_STATS: u16 = 8404;
 /// Ports of the first attester, above those of 32 validators.
 const ATTESTER: NodePorts = NodePorts { rpc: 8621, ws: 8622, ops: 9211, p2p: 30371 };
-
-/// Ports of one node, all on loopback.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodePorts {
-    /// JSON-RPC over HTTP, health, node-to-node HTTP.
-    pub rpc: u16,
-    /// JSON-RPC over WebSocket.
-    pub ws: u16,
-    /// Metrics and status.
-    pub ops: u16,
-    /// Consensus network.
-    pub p2p: u16,
-}
 
 /// Ports of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,17 +32,8 @@ pub struct Ports {
     pub attesters: Vec<NodePorts>,
 }
 
-/// Whether a host is this machine itself.
-#[must_use]
-pub fn is_loopback(host: &str) -> bool {
-    let bare = host.trim_start_matches('[').trim_end_matches(']');
-    bare == "localhost" || bare.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
-}
-
-impl NodePorts {
-    fn free() -> Result<Self> {
-        Ok(Self { rpc: reserve()?, ws: reserve()?, ops: reserve()?, p2p: reserve()? })
-    }
+fn free_node_ports() -> Result<NodePorts> {
+    Ok(NodePorts { rpc: reserve()?, ws: reserve()?, ops: reserve()?, p2p: reserve()? })
 }
 
 impl Ports {
@@ -83,7 +55,7 @@ impl Ports {
                 .and_then(|port| port.checked_add(offset))
                 .ok_or_else(|| eyre!("port {base} + {index} + offset {offset} is above 65535"))
         };
-        let nodes = u16::try_from(nodes)?;
+        let nodes = u8::try_from(nodes)?;
         let ports = Self {
             settlement: at(SETTLEMENT, 0)?,
             lb_rpc: at(LB_RPC, 0)?,
@@ -91,12 +63,12 @@ impl Ports {
             lb_stats: at(LB_STATS, 0)?,
             nodes: (0..nodes)
                 .map(|i| {
-                    let over = u16::from(OPS + i >= PROMETHEUS);
+                    let NodePorts { rpc, ws, ops, p2p } = NodePorts::documented(i);
                     Ok(NodePorts {
-                        rpc: at(RPC, 2 * i)?,
-                        ws: at(RPC, 2 * i + 1)?,
-                        ops: at(OPS, i + over)?,
-                        p2p: at(P2P, i)?,
+                        rpc: at(rpc, 0)?,
+                        ws: at(ws, 0)?,
+                        ops: at(ops, 0)?,
+                        p2p: at(p2p, 0)?,
                     })
                 })
                 .collect::<Result<_>>()?,
@@ -129,7 +101,7 @@ impl Ports {
             lb_rpc: reserve()?,
             lb_ws: reserve()?,
             lb_stats: reserve()?,
-            nodes: (0..nodes).map(|_| NodePorts::free()).collect::<Result<_>>()?,
+            nodes: (0..nodes).map(|_| free_node_ports()).collect::<Result<_>>()?,
             attesters: Vec::new(),
         })
     }
@@ -139,7 +111,7 @@ impl Ports {
     /// # Errors
     /// Too few ports are free.
     pub fn with_free_attesters(self, count: usize) -> Result<Self> {
-        let attesters = (0..count).map(|_| NodePorts::free()).collect::<Result<_>>()?;
+        let attesters = (0..count).map(|_| free_node_ports()).collect::<Result<_>>()?;
         Ok(Self { attesters, ..self })
     }
 
@@ -148,7 +120,7 @@ impl Ports {
     /// # Errors
     /// When none are free.
     pub fn add_node(&mut self) -> Result<NodePorts> {
-        let node = NodePorts::free()?;
+        let node = free_node_ports()?;
         self.nodes.push(node);
         Ok(node)
     }

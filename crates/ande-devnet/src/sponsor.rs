@@ -4,10 +4,11 @@ use alloy::{
     primitives::{Address, aliases::U96, keccak256},
     signers::local::PrivateKeySigner,
 };
+use ande_client::amount::wei;
 use ande_contracts::AndeSponsor::{self, SponsorTerms};
 use eyre::Result;
 
-use crate::{account::Account, contracts::wei};
+use crate::account::Account;
 
 /// The ether in the pot of a new sponsor, which is also its daily limit.
 const POT_ETHER: u64 = 1;

@@ -8,10 +8,10 @@
 
 pub mod json_rpc;
 
-use std::{sync::Once, time::Duration};
+use std::{net::IpAddr, sync::Once, time::Duration};
 
 use reqwest::{Client, ClientBuilder, Response};
-use url::{Host, Url};
+use url::Url;
 
 /// Timeout of a command's request to an Ethereum JSON-RPC endpoint.
 pub const RPC_ANSWER: Duration = Duration::from_secs(60);
@@ -33,7 +33,11 @@ pub fn builder<'a>(urls: impl IntoIterator<Item = &'a Url>, connect: Duration) -
     install_tls();
     // After a redirect, a `Referer` header would leak an API key in the URL path.
     let builder = Client::builder().connect_timeout(connect).referer(false);
-    if urls.into_iter().all(is_loopback) { builder.no_proxy() } else { builder }
+    if urls.into_iter().all(|url| url.host_str().is_some_and(is_loopback)) {
+        builder.no_proxy()
+    } else {
+        builder
+    }
 }
 
 /// Like [`builder`], with a timeout for each whole request.
@@ -64,13 +68,11 @@ pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Optio
     Ok(Some(bytes))
 }
 
-fn is_loopback(url: &Url) -> bool {
-    match url.host() {
-        Some(Host::Ipv4(address)) => address.is_loopback(),
-        Some(Host::Ipv6(address)) => address.is_loopback(),
-        Some(Host::Domain(name)) => name == "localhost",
-        None => false,
-    }
+/// Whether a host is this machine itself.
+#[must_use]
+pub fn is_loopback(host: &str) -> bool {
+    let bare = host.trim_start_matches('[').trim_end_matches(']');
+    bare == "localhost" || bare.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
 #[cfg(test)]
@@ -79,7 +81,7 @@ mod tests {
 
     #[test]
     fn only_this_machine_is_loopback() {
-        let is = |url: &str| is_loopback(&url.parse().unwrap());
+        let is = |url: &str| is_loopback(url.parse::<Url>().unwrap().host_str().unwrap());
         assert!(is("http://127.0.0.2:8545") && is("http://[::1]") && is("http://LOCALHOST:1"));
         assert!(!is("http://10.0.0.1") && !is("https://localhost.example"));
     }

@@ -55,3 +55,10 @@ pub use keystore::{
 };
 pub use secrets::{address_shown, is_secret, toml_error, without_keys, without_secrets};
 pub use text_file::{read_config, read_text, replace_text};
+
+/// File of the validator key in a node's directory.
+pub const VALIDATOR_KEY_FILE: &str = "validator.key";
+/// File of the node key in a node's directory.
+pub const NODE_KEY_FILE: &str = "node.key";
+/// File of the attester key in an attester's directory.
+pub const ATTESTER_KEY_FILE: &str = "attester.key";

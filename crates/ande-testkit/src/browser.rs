@@ -6,7 +6,8 @@ use std::{
     time::Duration,
 };
 
-use ande_devnet::{Launch, OnOrphan, Process, browser_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Launch, OnOrphan, Process, browser_binary};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use futures::{SinkExt as _, StreamExt as _};

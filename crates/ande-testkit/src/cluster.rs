@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{Cluster, Node, Rpc};
+use ande_client::rpc::Rpc;
+use ande_devnet::{Cluster, Node};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use rustix::process::Signal;
 use tempfile::TempDir;

@@ -1,7 +1,7 @@
 //! A node's own view of the chain: consensus headers and certificates.
 
 use alloy::primitives::{B256, Bytes, keccak256};
-use ande_devnet::{Rpc, RpcError};
+use ande_client::rpc::{Rpc, RpcError};
 use ande_primitives::{CommitSignature, Header, Vote};
 use serde::Deserialize;
 use serde_json::json;

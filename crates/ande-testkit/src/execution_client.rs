@@ -5,7 +5,9 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use ande_devnet::{Launch, NodePorts, OnOrphan, Ports, Process, Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::nodes::ports::NodePorts;
+use ande_devnet::{Launch, OnOrphan, Ports, Process};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
 use crate::TestCluster;
@@ -44,7 +46,7 @@ impl ExecutionClient {
         std::fs::create_dir(&dir)?;
         ande_keys::write_secret(&dir.join("jwt.hex"), SECRET)?;
         let ports = *Ports::free(1)?.nodes.first().wrap_err("no free ports")?;
-        let genesis = ande_devnet::genesis_file(cluster.dir());
+        let genesis = ande_deploy::genesis::genesis_file(cluster.dir());
         Ok(Self { dir, genesis, ports, process: None })
     }
 

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::Rpc;
+use ande_client::rpc::Rpc;
 use tokio::task::JoinHandle;
 
 const POLL: Duration = Duration::from_millis(20);

@@ -6,7 +6,8 @@ use std::{
 };
 
 use alloy::primitives::B256;
-use ande_devnet::{Acknowledged, Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_devnet::Acknowledged;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use serde_json::{Value, json};
 

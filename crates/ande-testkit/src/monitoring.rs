@@ -7,7 +7,8 @@ use std::{
     time::Duration,
 };
 
-use ande_devnet::{Launch, OnOrphan, Process, in_path, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Launch, OnOrphan, Process, in_path};
 use ande_monitoring::{files, follower_target, targets_file};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use reqwest::Url;

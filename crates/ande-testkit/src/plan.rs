@@ -2,9 +2,13 @@
 
 use std::{path::Path, time::Duration};
 
+use ande_deploy::{
+    fees::Fees,
+    genesis::{Executor, L2_CHAIN_ID, LOCAL_GAS_LIMIT},
+    nodes::node_config::NodeSettings,
+};
 use ande_devnet::{
-    ClusterConfig, Deployment, Executor, Fees, Fork, L1_FINAL_AFTER, L2_CHAIN_ID, LOCAL_GAS_LIMIT,
-    Mode, NodeSettings, OnOrphan, Ports, REACHABLE_GAS_LIMIT,
+    ClusterConfig, Deployment, Fork, L1_FINAL_AFTER, Mode, OnOrphan, Ports, REACHABLE_GAS_LIMIT,
 };
 use eyre::Result;
 

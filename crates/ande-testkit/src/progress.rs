@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use ande_devnet::{Observation, Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_devnet::Observation;
 use eyre::{Result, eyre};
 
 use crate::{HeightWatch, TestCluster};

@@ -9,8 +9,9 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
+use ande_client::wait::wait_until;
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
-use ande_devnet::{Account, cli_binary, wait_until};
+use ande_devnet::{Account, cli_binary};
 use eyre::Result;
 
 use crate::{TestCluster, run_program, wait_rising};

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use ande_devnet::{LOAD_SENDERS, Load, LoadPlan, Rpc, SignedTransaction, Wallet, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_devnet::{LOAD_SENDERS, Load, LoadPlan, SignedTransaction, Wallet};
 use eyre::{Result, bail};
 
 use crate::TestCluster;

@@ -6,9 +6,8 @@ use std::{
     time::Duration,
 };
 
-use ande_devnet::{
-    ClusterConfig, Executor, L2_CHAIN_ID, Mode, add_accounts, genesis_file, write_genesis,
-};
+use ande_deploy::genesis::{Executor, L2_CHAIN_ID, add_accounts, genesis_file, write_genesis};
+use ande_devnet::{ClusterConfig, Mode};
 use eyre::Result;
 use serde_json::Value;
 

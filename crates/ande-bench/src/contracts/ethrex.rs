@@ -11,7 +11,9 @@ use std::{
 };
 
 use alloy_primitives::Bytes;
-use ande_devnet::{Rpc, genesis_file, repository_root};
+use ande_client::rpc::Rpc;
+use ande_deploy::genesis::genesis_file;
+use ande_devnet::repository_root;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde::Deserialize;
 use serde_json::json;

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
 
 use alloy::sol_types::SolEvent as _;
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use eyre::Result;
 use serde::Serialize;
 use serde_json::{Value, json};

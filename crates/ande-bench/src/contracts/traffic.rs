@@ -13,12 +13,13 @@ use alloy_primitives::{
     eip191_hash_message, keccak256,
 };
 use ande_bound::Call;
-use ande_devnet::L2_CHAIN_ID;
+use ande_deploy::genesis::L2_CHAIN_ID;
 use eyre::Result;
 use rayon::prelude::*;
 
 use super::{
-    artifacts::{self as abi, Collection},
+    artifacts as abi,
+    artifacts::Collection,
     load::{BUNDLE, Role},
     signed::Signed,
     world::Contracts,

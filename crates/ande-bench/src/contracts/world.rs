@@ -11,12 +11,13 @@ use alloy_primitives::{
     keccak256, uint,
 };
 use ande_bound::MemoryChain;
-use ande_devnet::{FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key};
+use ande_deploy::genesis::{FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key};
 use eyre::Result;
 use serde_json::Value;
 
 use super::{
-    artifacts::{self as abi, Collection, creation_code},
+    artifacts as abi,
+    artifacts::{Collection, creation_code},
     load::{BUNDLE, Load, POOLS, Role},
     traffic::{Traffic, User},
 };

@@ -8,7 +8,10 @@ use alloy_primitives::{Address, B256, TxKind, U256, hex};
 use ande_batch_codec::{BatchTip, Built, TRANSACTION_DATA_BYTES};
 use ande_batcher::{CutRules, OpenBatch};
 use ande_contracts::{AndeForks, AndeRewards, AndeToken};
-use ande_devnet::{FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key, genesis_file, sign, write_genesis};
+use ande_deploy::genesis::{
+    FUNDED_ACCOUNTS, L2_CHAIN_ID, account_key, genesis_file, write_genesis,
+};
+use ande_devnet::sign;
 use ande_execution::{
     Attributes, EmbeddedExecutor, EvmConfig, EvmGenesis, Executor as _, NoSenders,
 };
@@ -81,7 +84,7 @@ impl Load {
 }
 
 pub(super) fn genesis(dir: &Path) -> Result<EvmGenesis> {
-    write_genesis(dir, ande_devnet::Executor::Evm, L2_CHAIN_ID)?;
+    write_genesis(dir, ande_deploy::genesis::Executor::Evm, L2_CHAIN_ID)?;
     let mut genesis: Value = serde_json::from_slice(&fs::read(genesis_file(dir))?)?;
     for token in (0..TOKENS).map(account) {
         genesis["alloc"][token.to_string()] = json!({ "balance": "0x0", "code": LOGGER });

@@ -12,7 +12,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{Rpc, SignedTransaction};
+use ande_client::rpc::Rpc;
+use ande_devnet::SignedTransaction;
 use eyre::{Result, bail, eyre};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, time::Instant};
 
 use alloy::primitives::B256;
-use ande_devnet::Hex;
+use ande_client::rpc::Hex;
 use eyre::{Result, WrapErr as _};
 use serde::{Deserialize, de::DeserializeOwned};
 

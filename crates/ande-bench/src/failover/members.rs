@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use ande_devnet::{Launch, Process, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Launch, Process};
 use eyre::{Result, ensure};
 use reqwest::Client;
 

@@ -2,7 +2,9 @@
 
 use std::{fs, path::PathBuf, time::Duration};
 
-use ande_devnet::{Launch, MachinesOptions, Mode, OnOrphan, Rpc, init_machines, node_binary};
+use ande_client::rpc::Rpc;
+use ande_deploy::nodes::machines::{MachinesOptions, init_machines};
+use ande_devnet::{Launch, Mode, OnOrphan, node_binary};
 use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::Client;
 use serde_json::{Value, json};
@@ -35,7 +37,7 @@ impl Nodes {
             },
         )?;
         let program = node_binary()?;
-        let launch = |(machine, host): (ande_devnet::Machine, Host)| {
+        let launch = |(machine, host): (ande_deploy::nodes::machines::Machine, Host)| {
             let env = [
                 // The idle chain makes an empty block in every block time.
                 ("ANDE_CHAIN__HEARTBEAT_MS", self.block_time.as_millis().to_string()),

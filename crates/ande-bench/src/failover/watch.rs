@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use eyre::{ContextCompat as _, Result};
 use reqwest::Client;
 use tokio::task::JoinSet;

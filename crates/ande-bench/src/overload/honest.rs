@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::L2_CHAIN_ID;
+use ande_deploy::genesis::L2_CHAIN_ID;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 

@@ -8,7 +8,7 @@ mod report;
 
 use std::{path::Path, sync::Arc, time::Duration};
 
-use ande_devnet::L2_CHAIN_ID;
+use ande_deploy::genesis::L2_CHAIN_ID;
 use eyre::Result;
 
 use self::{

@@ -9,10 +9,13 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::{
+    genesis::{Executor, L2_CHAIN_ID, account_key, genesis_file, write_genesis},
+    nodes::node_config::NodeSettings,
+};
 use ande_devnet::{
-    Cluster, ClusterConfig, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Launch, Mode, NodeSettings,
-    OnOrphan, Ports, Process, Rpc, account_key, foundry_binary, genesis_file, wait_until,
-    write_genesis,
+    Cluster, ClusterConfig, L1_CHAIN_ID, Launch, Mode, OnOrphan, Ports, Process, foundry_binary,
 };
 use eyre::{ContextCompat as _, Result, bail, ensure, eyre};
 
@@ -121,7 +124,7 @@ pub(crate) fn config(
 ) -> Result<ClusterConfig> {
     Ok(ClusterConfig {
         fork: ande_devnet::Fork::LATEST,
-        gas_limit: ande_devnet::LOCAL_GAS_LIMIT,
+        gas_limit: ande_deploy::genesis::LOCAL_GAS_LIMIT,
         fees: None,
         fee_schedule: None,
         accounts: None,
@@ -207,7 +210,7 @@ impl Target {
                 "--chain-id".as_ref(),
                 L2_CHAIN_ID.to_string().as_ref(),
                 "--gas-limit".as_ref(),
-                ande_devnet::LOCAL_GAS_LIMIT.to_string().as_ref(),
+                ande_deploy::genesis::LOCAL_GAS_LIMIT.to_string().as_ref(),
                 "--silent".as_ref(),
             ]
             .into_iter()

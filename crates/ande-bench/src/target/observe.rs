@@ -2,7 +2,8 @@
 
 use std::time::{Duration, Instant};
 
-use ande_devnet::{Observation, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::Observation;
 use eyre::{ContextCompat as _, Result};
 
 use super::Target;

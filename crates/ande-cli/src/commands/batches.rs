@@ -5,17 +5,13 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
+use ande_client::{send::refused, text::table};
 use ande_contracts::{AndeConsensus::CoordinatorSet, AndeSequencerCoordinator::BatchAccepted};
 use clap::Args;
 use eyre::{Result, ensure};
 use serde::Serialize;
 
-use crate::{
-    deployment::ChainArgs,
-    events::Newest,
-    output::{Output, table},
-    send::refused,
-};
+use crate::{deployment::ChainArgs, events::Newest, output::Output};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Example:\n  ande batches --config node.toml --last 5 --json")]

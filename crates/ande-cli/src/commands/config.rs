@@ -1,14 +1,12 @@
 //! `ande config`: shows or validates a node's effective configuration.
 
+use ande_client::text::{note, table};
 use ande_config::{Overrides, Setting};
 use clap::Subcommand;
 use eyre::Result;
 use serde_json::{Value, json};
 
-use crate::{
-    config_file::ConfigFile,
-    output::{Output, note, table},
-};
+use crate::{config_file::ConfigFile, output::Output};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {

@@ -5,17 +5,13 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent,
 };
+use ande_client::{amount::format_tokens, text::table};
 use ande_contracts::AndeConsensus::{ValidatorJailed, ValidatorSlashed, ValidatorTombstoned};
 use clap::Args;
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{
-    amount::format_tokens,
-    deployment::ChainArgs,
-    events::Newest,
-    output::{Output, table},
-};
+use crate::{deployment::ChainArgs, events::Newest, output::Output};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Nodes submit evidence to the contract automatically; you do not need to \

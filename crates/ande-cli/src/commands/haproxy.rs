@@ -121,7 +121,7 @@ impl HaproxyCommand {
             of_validators(&validators, trust)
         };
         for Skipped { validator, endpoint, reason } in &skipped {
-            crate::output::note(&format!(
+            ande_client::text::note(&format!(
                 "validator {validator} is skipped, its endpoint is \"{endpoint}\": {reason}"
             ));
         }

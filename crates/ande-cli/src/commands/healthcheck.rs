@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use ande_client::rpc::{EthBlock, Rpc};
 use ande_clock::now_ms;
-use ande_devnet::{EthBlock, Rpc};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use humantime::parse_duration;
@@ -68,7 +68,7 @@ fn check_latest_block(latest: &EthBlock, now: Duration, max_age: Duration) -> Re
 
 #[cfg(test)]
 mod tests {
-    use ande_devnet::Hex;
+    use ande_client::rpc::Hex;
 
     use super::*;
 

@@ -3,10 +3,13 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::primitives::Address;
-use ande_devnet::{
-    ENV_FILE, Fees, Machine, MachinesOptions, Mode, Owner, PORTAL_MISSING, Testnet,
-    TestnetContracts, TestnetOptions,
+use ande_client::{address::parse_address, text::note};
+use ande_config::Mode;
+use ande_deploy::{
+    fees::Fees,
+    nodes::machines::{Machine, MachinesOptions},
 };
+use ande_devnet::{ENV_FILE, Owner, PORTAL_MISSING, Testnet, TestnetContracts, TestnetOptions};
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
 use humantime::parse_duration;
@@ -17,10 +20,7 @@ use super::{
     init_follower::FollowerOptions,
     join::{AttesterOptions, Joined, ValidatorOptions},
 };
-use crate::{
-    address::parse_address,
-    output::{Output, note},
-};
+use crate::output::Output;
 
 /// Default UID and GID of the containers.
 const CONTAINER_USER: u32 = 10_001;
@@ -250,17 +250,19 @@ impl ClusterOptions {
             endpoints: self.endpoints,
         };
         if let Some(chain_id) = self.chain_id {
-            ande_devnet::write_cluster_genesis(&self.dir, &options, chain_id, &self.fund)?;
+            ande_deploy::nodes::machines::write_cluster_genesis(
+                &self.dir, &options, chain_id, &self.fund,
+            )?;
         }
-        ande_devnet::check_cluster_genesis(&self.dir, &options)?;
+        ande_deploy::nodes::machines::check_cluster_genesis(&self.dir, &options)?;
         match (&options.genesis, self.dir.join("node-1").exists(), self.chain_id) {
             (None, true, _) => note("no --genesis: keeping the genesis of node-1"),
-            (None, false, None) if !ande_devnet::genesis_file(&self.dir).exists() => {
+            (None, false, None) if !ande_deploy::genesis::genesis_file(&self.dir).exists() => {
                 note("no --genesis: using a test genesis whose account keys are public");
             }
             _ => {}
         }
-        ande_devnet::init_machines(&self.dir, &options)
+        ande_deploy::nodes::machines::init_machines(&self.dir, &options)
     }
 }
 

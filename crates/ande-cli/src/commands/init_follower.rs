@@ -2,6 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use ande_client::text::plain;
 use ande_config::Overrides;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
@@ -11,7 +12,7 @@ use url::Url;
 use super::join::{Endpoints, Joined, Role, Source, join, urls, write_config};
 use crate::{
     nodes::{Settlement, ask_one},
-    output::{Output, plain},
+    output::Output,
 };
 
 /// Timeout for downloading the genesis.
@@ -28,7 +29,7 @@ pub(crate) struct FollowerOptions {
     network: Option<Source>,
     /// Address of the AndeConsensus contract as the chain's operators publish it. A node's URL needs
     /// this, unless L1 is a development chain
-    #[arg(long, value_name = "ADDRESS", value_parser = crate::address::parse_address)]
+    #[arg(long, value_name = "ADDRESS", value_parser = ande_client::address::parse_address)]
     #[arg(conflicts_with = "network")]
     consensus: Option<alloy::primitives::Address>,
     #[command(flatten)]
@@ -82,7 +83,7 @@ impl FollowerOptions {
                 "{node} names the consensus contract {consensus} instead of {own}; use another node"
             ),
             (None, l1_rpc) => {
-                let l1 = crate::deployment::provider(l1_rpc.wrap_err("pass --l1-rpc")?)?;
+                let l1 = ande_client::provider::provider(l1_rpc.wrap_err("pass --l1-rpc")?)?;
                 let is_development = ande_l1::is_development_chain(&l1).await;
                 ensure!(
                     is_development.wrap_err("the L1 endpoint does not respond")?,

@@ -103,7 +103,7 @@ impl TransferArgs {
         };
         let waited_ms = u64::try_from(start.elapsed().as_millis())?;
         output.show(&Transferred { leader: leader.clone(), waited_ms }, |_| match &leader {
-            Some(leader) => format!("{} leads\n", crate::output::plain(leader)),
+            Some(leader) => format!("{} leads\n", ande_client::text::plain(leader)),
             None => format!("the node still leads after {waited_ms} ms\n"),
         })?;
         if leader.is_some() { Ok(()) } else { Err(BadNews.into()) }

@@ -61,7 +61,7 @@ impl PauseArgs {
         let nodes = join_all(self.nodes.ops(chain)?.into_iter().map(async |node| {
             let answer = node.call(method, json!([])).await;
             let error = answer.as_ref().err().map(|error| format!("{error:#}"));
-            let error = error.map(|text| crate::output::printable(&without_secrets(&text)));
+            let error = error.map(|text| ande_client::text::printable(&without_secrets(&text)));
             Told { node: address_shown(node.url.as_str()), paused: answer.ok(), error }
         }))
         .await;

@@ -2,15 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use ande_client::text::note;
 use ande_config::Overrides;
 use ande_sync::{Progress, Restored, restore};
 use clap::Args;
 use eyre::{Context as _, Result};
 
-use crate::{
-    config_file::ConfigFile,
-    output::{Output, note},
-};
+use crate::{config_file::ConfigFile, output::Output};
 
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);

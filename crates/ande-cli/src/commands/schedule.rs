@@ -1,6 +1,7 @@
 //! `ande schedule`: shows the proposer schedule from the contract.
 
 use alloy::primitives::Address;
+use ande_client::{send::refused, text::table};
 use ande_contracts::AndeSequencerCoordinator;
 use ande_l1::ConsensusCapabilities;
 use ande_primitives::{ScheduleMode, Term};
@@ -8,11 +9,7 @@ use clap::Args;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use crate::{
-    deployment::ChainArgs,
-    output::{Output, table},
-    send::refused,
-};
+use crate::{deployment::ChainArgs, output::Output};
 
 /// Maximum number of windows shown.
 const MAX_WINDOWS: u64 = 1_000;
@@ -60,7 +57,7 @@ impl ScheduleArgs {
         let term = Term(coordinator.lastTerm().call().await.map_err(refused)?);
         let from = self.from.unwrap_or(next).max(1);
         if from < next && consensus.era().call().await.map_err(refused)? > 0 {
-            crate::output::note(
+            ande_client::text::note(
                 "the contract knows only the validator sets of the current era; for earlier eras, \
                  call `ande_getSchedule` on a node",
             );

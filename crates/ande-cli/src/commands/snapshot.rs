@@ -5,6 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_client::text::note;
 use ande_config::{NodeConfig, Overrides};
 use ande_membership::FallbackFault;
 use ande_primitives::Height;
@@ -15,10 +16,7 @@ use clap::{Args, Subcommand};
 use eyre::{Result, ensure, eyre};
 use url::Url;
 
-use crate::{
-    config_file::ConfigFile,
-    output::{Output, note},
-};
+use crate::{config_file::ConfigFile, output::Output};
 
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);

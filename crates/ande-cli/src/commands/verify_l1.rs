@@ -3,7 +3,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{primitives::B256, providers::Provider as _};
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_sync::{DepositCheck, Rebuilt, rebuild};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
@@ -78,7 +78,7 @@ impl VerifyL1Args {
              has a different data_dir"
         );
         if let Some(url) = &self.rpc {
-            let id = crate::deployment::provider(url)?.get_chain_id().await;
+            let id = ande_client::provider::provider(url)?.get_chain_id().await;
             let id = id.wrap_err_with(|| format!("the node at {url} does not respond"))?;
             ensure!(
                 id == config.chain.l2_chain_id,
@@ -111,7 +111,7 @@ impl VerifyL1Args {
 
 /// Whether a node has the same block and state.
 async fn compare(url: &Url, rebuilt: &Rebuilt) -> Result<bool> {
-    let provider = crate::deployment::provider(url)?;
+    let provider = ande_client::provider::provider(url)?;
     let what = format!("the node at {url} has block {}", rebuilt.height);
     let block = wait_until(&what, CATCH_UP_TIMEOUT, async || {
         let block = provider.get_block_by_number(rebuilt.height.into()).await;

@@ -1,12 +1,10 @@
 //! Clocks of nodes that differ, or that are behind the chain.
 
+use ande_client::text::plain;
 use ande_primitives::{CLOCK_AHEAD_MS, EARLIEST_AHEAD_FACTOR};
 
 use super::format::time;
-use crate::{
-    nodes::{Asked, NodeStatus},
-    output::plain,
-};
+use crate::nodes::{Asked, NodeStatus};
 
 /// Clocks of healthy nodes that were asked at one time differ less.
 pub(crate) const CLOCK_SKEW_MS: u64 = CLOCK_AHEAD_MS;

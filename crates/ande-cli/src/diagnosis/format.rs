@@ -1,9 +1,8 @@
 //! Formats validators, durations and L1 outages for display.
 
-use crate::{
-    nodes::{Settlement, Validator},
-    output::plain,
-};
+use ande_client::text::plain;
+
+use crate::nodes::{Settlement, Validator};
 
 /// Formats a validator as `validator 2 (node-2)`.
 pub(crate) fn named(validator: &Validator) -> String {

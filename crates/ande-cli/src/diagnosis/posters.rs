@@ -1,8 +1,9 @@
 //! Finds the posting accounts that cannot pay for their L1 transactions.
 
+use ande_client::{amount::format_tokens, text::plain};
 use ande_rpc::Poster;
 
-use crate::{amount::format_tokens, nodes::NodeStatus, output::plain};
+use crate::nodes::NodeStatus;
 
 /// Describes each unfunded posting account, with the remedy.
 pub(super) fn unfunded(nodes: &[&NodeStatus]) -> Option<String> {

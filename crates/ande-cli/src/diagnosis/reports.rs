@@ -1,13 +1,11 @@
 //! Shows the problems that the nodes report about themselves. Only the nodes decide what a problem
 //! is, so this command, `/readyz`, the status page and `ande doctor` always agree.
 
+use ande_client::text::{plain, printable};
 use ande_rpc::{Check, Problem};
 
 use super::cause::Cause;
-use crate::{
-    nodes::{NodeStatus, Phase},
-    output::{plain, printable},
-};
+use crate::nodes::{NodeStatus, Phase};
 
 /// Maximum number of problems of one node, which may be another operator's.
 const MAX_PROBLEMS: usize = 8;

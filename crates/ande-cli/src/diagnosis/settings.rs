@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{nodes::NodeStatus, output::plain};
+use ande_client::text::plain;
+
+use crate::nodes::NodeStatus;
 
 /// Describes each setting in which the validators among `nodes` differ, with every value and the
 /// nodes that have it.

@@ -2,6 +2,8 @@
 
 use std::fmt::Write as _;
 
+use ande_client::text::{plain, printable};
+
 use super::{
     cause::Cause,
     clocks::PARENT_AHEAD_MS,
@@ -10,10 +12,7 @@ use super::{
     missing::Missing,
     posters, reports,
 };
-use crate::{
-    nodes::{Phase, Validator},
-    output::{plain, printable},
-};
+use crate::nodes::{Phase, Validator};
 
 /// Names the paused validators if the remaining ones have no quorum.
 pub(super) fn why_paused(facts: &Facts<'_>, latest: u64, age_ms: u64) -> Option<String> {

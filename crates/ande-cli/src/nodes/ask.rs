@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_client::text::{note, plain};
 use ande_config::NodeConfig;
 use ande_http_client::json_rpc;
 use clap::Args;
@@ -19,7 +20,6 @@ use super::{
 use crate::{
     config_file::{local_url, present_with_members},
     deployment::{ChainArgs, Deployment},
-    output::{note, plain},
     validators,
 };
 

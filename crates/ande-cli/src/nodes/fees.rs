@@ -1,13 +1,13 @@
 //! Queries `ande_getFees` of several nodes, and merges the responses.
 
 use alloy::primitives::Address;
+use ande_client::text::plain;
 use ande_rpc::Fees;
 use eyre::{Result, bail};
 use futures::future::join_all;
 use serde_json::json;
 
 use super::{Asked, call_node};
-use crate::output::plain;
 
 /// Returns the figures of the first node that responds. Each validator's tips and posting account
 /// come from that validator's own node.

@@ -3,14 +3,12 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::Address;
+use ande_client::text::printable;
 use ande_rpc::Check;
 use eyre::Result;
 
 use super::{Asked, NodeStatus, Validator, registered::Registered};
-use crate::{
-    diagnosis::{CLOCK_SKEW_MS, silent, time, what},
-    output::printable,
-};
+use crate::diagnosis::{CLOCK_SKEW_MS, silent, time, what};
 
 /// Time that nodes get to catch up before a check fails.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(4);

@@ -2,8 +2,11 @@
 
 use std::{path::PathBuf, time::Duration};
 
+use ande_client::{
+    rpc::{Rpc, RpcError},
+    text::plain,
+};
 use ande_config::{NodeConfig, Overrides};
-use ande_devnet::{Rpc, RpcError};
 use clap::Args;
 use eyre::{Context as _, Result, bail};
 use reqwest::Client;
@@ -12,10 +15,7 @@ use serde_json::Value;
 use url::Url;
 
 use super::direct_client;
-use crate::{
-    config_file::{ConfigFile, local_url},
-    output::plain,
-};
+use crate::config_file::{ConfigFile, local_url};
 
 /// Timeout for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);

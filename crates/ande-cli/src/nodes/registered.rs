@@ -3,6 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use alloy::primitives::U256;
+use ande_client::text::plain;
 use ande_peer::EndpointPolicy;
 use eyre::Result;
 use futures::future::join_all;
@@ -10,7 +11,6 @@ use reqwest::redirect::Policy;
 use url::Url;
 
 use super::{Asked, ask::ask_all, document::Validator};
-use crate::output::plain;
 
 /// Registered endpoints, and what shows whether the chain runs on a private network.
 pub(super) struct Registered {

@@ -136,8 +136,9 @@ impl Node {
 /// A genesis of the EVM for the chain of the tests.
 fn genesis() -> String {
     let dir = tempfile::tempdir().unwrap();
-    ande_devnet::write_genesis(dir.path(), ande_devnet::Executor::Evm, 6174).unwrap();
-    fs::read_to_string(ande_devnet::genesis_file(dir.path())).unwrap()
+    ande_deploy::genesis::write_genesis(dir.path(), ande_deploy::genesis::Executor::Evm, 6174)
+        .unwrap();
+    fs::read_to_string(ande_deploy::genesis::genesis_file(dir.path())).unwrap()
 }
 
 /// Answers every request with what `answer` makes of its number.
@@ -439,7 +440,8 @@ async fn settlement() -> TestL1 {
     // One connection, which counts its transactions.
     let bank = l1.bank();
     let dir = tempfile::tempdir().unwrap();
-    let genesis = ande_devnet::write_genesis(dir.path(), ande_devnet::Executor::Evm, 6174);
+    let genesis =
+        ande_deploy::genesis::write_genesis(dir.path(), ande_deploy::genesis::Executor::Evm, 6174);
     let consensus = AndeConsensus::deploy(bank.clone()).await.unwrap();
     let mut rules = AndeConsensus::new(l1.consensus, bank.clone()).config().call().await.unwrap();
     (rules.l2GenesisHash, rules.haltTimeout) = (genesis.unwrap(), 3_600);

@@ -8,7 +8,7 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolValue as _,
 };
-use ande_devnet::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
+use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 use ande_fees::FUND;
 use ande_l1::test_support::Anvil;
 use serde_json::{Value, json};

@@ -65,7 +65,8 @@ fn containers_can_read_a_testnet_that_was_made_with_a_strict_umask() {
 #[test]
 fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
     let dir = tempfile::tempdir().unwrap();
-    ande_devnet::write_genesis(dir.path(), ande_devnet::Executor::Evm, 6174).unwrap();
+    ande_deploy::genesis::write_genesis(dir.path(), ande_deploy::genesis::Executor::Evm, 6174)
+        .unwrap();
     let read =
         |path: &Path| serde_json::from_slice::<Value>(&std::fs::read(path).unwrap()).unwrap();
     let (file, out) = (dir.path().join("genesis.json"), dir.path().join("out.json"));

@@ -2,7 +2,8 @@
 
 use std::{process::Command, time::Duration};
 
-use ande_devnet::{node_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::node_binary;
 use serde_json::{Value, json};
 
 use crate::node;

@@ -15,7 +15,8 @@ use alloy::{
 };
 use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
 use ande_contracts::{AndeConsensus, AndeForks};
-use ande_devnet::{Executor, genesis_file, repository_root, write_genesis};
+use ande_deploy::genesis::{Executor, genesis_file, write_genesis};
+use ande_devnet::repository_root;
 use ande_l1::test_support::{L1_CHAIN_ID, L2_CHAIN_ID, TestL1, TestValidator};
 use serde_json::{Value, json, value::RawValue};
 use tempfile::TempDir;

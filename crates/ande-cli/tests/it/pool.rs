@@ -1,8 +1,8 @@
 //! `ande pool` against the real contracts on anvil. The cluster tests cover rewards and slashes.
 
 use alloy::primitives::{Address, U256};
+use ande_client::amount::wei;
 use ande_contracts::{AndeConsensus, AndePool};
-use ande_devnet::wei;
 use ande_l1::test_support::{TestL1, TestValidator};
 use serde_json::Value;
 use tempfile::TempDir;

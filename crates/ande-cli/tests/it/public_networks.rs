@@ -8,9 +8,11 @@ use alloy::{
     providers::{Provider as _, ProviderBuilder},
     sol_types::{SolCall as _, SolValue as _},
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
 use ande_contracts::{AndeConsensus, AndeGate};
-use ande_devnet::{Account, Anvil, Executor, L2_CHAIN_ID, OnOrphan, wait_until, wei};
+use ande_deploy::genesis::{Executor, L2_CHAIN_ID};
+use ande_devnet::{Account, Anvil, OnOrphan};
 use ande_fees::{AndeFees, FUND};
 use axum::{Json, Router, routing::post};
 use serde_json::{Value, json, value::RawValue};
@@ -204,7 +206,8 @@ async fn the_test_genesis_stays_on_this_machine() {
     assert_rejected(init(&other).await, "does not fund");
 
     // An earlier release made such clusters, whose genesis cannot change any more.
-    ande_devnet::write_genesis(file.parent().unwrap(), Executor::Evm, L2_CHAIN_ID).unwrap();
+    ande_deploy::genesis::write_genesis(file.parent().unwrap(), Executor::Evm, L2_CHAIN_ID)
+        .unwrap();
     init("").await.unwrap();
 
     let line = format!("bridge genesis trial/genesis.json --bridge {REAL_BRIDGE} --out out.json");

@@ -4,6 +4,10 @@ use std::path::Path;
 
 use alloy::primitives::Address;
 use ande_config::Mode;
+use ande_deploy::{
+    fees::devnet_schedule,
+    genesis::{Executor, add_accounts, edit_genesis, write_genesis_of},
+};
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::ClusterConfig;
@@ -13,8 +17,6 @@ use crate::{
     bridge::{add_gate, deploy_bridge, local_surplus},
     contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
-    fees::devnet_schedule,
-    genesis::{Executor, add_accounts, edit_genesis, write_genesis_of},
     node::Node,
     ports::Ports,
     sponsor::ensure_sponsor,

@@ -3,11 +3,10 @@
 use std::{path::PathBuf, time::Duration};
 
 use ande_config::Mode;
+use ande_deploy::{fees::Fees, genesis::Executor, nodes::node_config::NodeSettings};
 use ande_forks::Fork;
 
-use crate::{
-    fees::Fees, genesis::Executor, node_config::NodeSettings, ports::Ports, process::OnOrphan,
-};
+use crate::{ports::Ports, process::OnOrphan};
 
 /// Describes the cluster to start.
 #[derive(Clone, Debug)]

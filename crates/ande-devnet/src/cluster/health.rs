@@ -2,14 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-use eyre::{ContextCompat as _, Result, ensure};
-
-use super::Cluster;
-use crate::{
-    node::Node,
+use ande_client::{
     rpc::{Rpc, RpcError},
     wait::wait_until,
 };
+use eyre::{ContextCompat as _, Result, ensure};
+
+use super::Cluster;
+use crate::node::Node;
 
 /// Timeout for a node to respond, and to accept a transaction.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);

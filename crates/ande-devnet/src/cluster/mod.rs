@@ -25,18 +25,15 @@ use eyre::{ContextCompat as _, Result, bail, ensure};
 use rustix::process::Signal;
 
 pub use self::config::ClusterConfig;
-use self::manifest::Manifest;
-use crate::{
-    account::Account,
-    anvil::Anvil,
-    contracts::Contracts,
-    deployment::Deployment,
+use ande_deploy::{
     fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
-    node::Node,
-    process::Process,
-    tools::node_binary,
-    transaction::Wallet,
+};
+
+use self::manifest::Manifest;
+use crate::{
+    account::Account, anvil::Anvil, contracts::Contracts, deployment::Deployment, node::Node,
+    process::Process, tools::node_binary, transaction::Wallet,
 };
 
 /// A cluster whose processes were started.

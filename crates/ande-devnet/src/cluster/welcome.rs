@@ -3,17 +3,19 @@
 use std::{fmt::Write as _, path::PathBuf};
 
 use alloy::signers::local::PrivateKeySigner;
+use ande_client::rpc::Hex;
+use ande_deploy::{
+    fees::Fees,
+    genesis::{Executor, FUNDED_ACCOUNTS, account_key},
+};
 use eyre::Result;
 use serde_json::json;
 
 use super::Cluster;
 use crate::{
     contracts::Contracts,
-    fees::Fees,
-    genesis::{Executor, FUNDED_ACCOUNTS, account_key},
     node::Node,
     portal::{self, PORTAL_MISSING},
-    rpc::Hex,
     tools,
 };
 

@@ -12,8 +12,9 @@ use eyre::{Result, bail};
 
 use self::live::LiveView;
 pub use self::{live::Voice, options::Options};
+use ande_client::interrupts::Interrupts;
+
 use crate::{
-    Interrupts,
     cluster::Cluster,
     load::{LOAD_SENDERS, Load, LoadPlan},
 };

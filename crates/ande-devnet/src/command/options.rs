@@ -3,6 +3,11 @@
 use std::{path::PathBuf, time::Duration};
 
 use ande_config::Mode;
+use ande_deploy::{
+    fees::Fees,
+    genesis::{Executor, L2_CHAIN_ID, LOCAL_GAS_LIMIT},
+    nodes::node_config::NodeSettings,
+};
 use ande_forks::Fork;
 use ande_node::REACHABLE_GAS_LIMIT;
 use clap::Args;
@@ -14,9 +19,6 @@ use crate::{
     cluster::ClusterConfig,
     contracts::STAKE,
     deployment::Deployment,
-    fees::Fees,
-    genesis::{Executor, L2_CHAIN_ID, LOCAL_GAS_LIMIT},
-    node_config::NodeSettings,
     portal::{self, PORTAL_DIR},
     ports::Ports,
     process::OnOrphan,

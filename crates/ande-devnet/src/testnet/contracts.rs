@@ -5,6 +5,7 @@ use std::path::Path;
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_contracts::AndeConsensus;
+use ande_deploy::nodes::keys::NodeKeys;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
@@ -14,7 +15,6 @@ use crate::{
     anvil::{mine_in_intervals, mine_instantly},
     bridge::{BridgeContracts, deploy_bridge},
     contracts::{Contracts, DeployPlan, STEPS, deploy, existing, fund, register},
-    keys::NodeKeys,
     sponsor::{ensure_sponsor, local_sponsor},
 };
 

@@ -9,11 +9,19 @@ use std::{
 };
 
 use alloy::primitives::B256;
+use ande_deploy::{
+    fees::{Fees, testnet_schedule},
+    genesis::{edit_genesis, read_genesis, write_public_genesis},
+    nodes::{
+        keys::NodeKeys,
+        node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
+    },
+};
 use ande_haproxy::{
     LoadBalancer, TESTNET_FOLLOWER, TESTNET_OPS, TESTNET_P2P, TESTNET_RPC, TESTNET_STATS,
     TESTNET_WS, testnet_follower,
 };
-use ande_keys::ADMIN_TOKEN_FILE;
+use ande_keys::{ADMIN_TOKEN_FILE, ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_monitoring::{follower_target, targets_file};
 use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
@@ -22,11 +30,7 @@ use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint
 use crate::{
     anvil::L1_CHAIN_ID,
     bridge::{ATTESTERS, add_gate, local_surplus},
-    fees::{Fees, testnet_schedule},
-    genesis::{edit_genesis, read_genesis, write_public_genesis},
-    keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, NodeKeys, VALIDATOR_KEY_FILE},
     node::attester_name,
-    node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
     portal::{self, PORTAL_DIR, Site},
 };
 

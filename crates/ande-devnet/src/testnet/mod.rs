@@ -22,14 +22,17 @@ use files::SECRETS_DIR;
 pub(crate) use files::set_mode;
 pub use files::{ENV_FILE, Owner, init_testnet, testnet_portal};
 
+use ande_deploy::{
+    fees::Fees,
+    genesis::{Executor, L2_CHAIN_ID},
+    nodes::node_config::{ChainConfig, Validators},
+};
+
 use crate::{
     anvil::{BANK_KEY, L1_CHAIN_ID},
     contracts::{Contracts, STAKE},
     deployment::write_json,
-    fees::Fees,
-    genesis::{Executor, L2_CHAIN_ID},
     node::node_name,
-    node_config::{ChainConfig, Validators},
 };
 
 const FILE: &str = "testnet.json";

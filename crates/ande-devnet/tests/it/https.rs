@@ -2,8 +2,9 @@
 
 use std::{fs, os::unix::fs::MetadataExt as _, path::Path, process::Command, time::Duration};
 
+use ande_client::wait::wait_until;
 use ande_devnet::{
-    ENV_FILE, Launch, OnOrphan, Owner, Process, TestnetOptions, in_path, init_testnet, wait_until,
+    ENV_FILE, Launch, OnOrphan, Owner, Process, TestnetOptions, in_path, init_testnet,
 };
 use ande_test_ports::reserve;
 use eyre::Result;

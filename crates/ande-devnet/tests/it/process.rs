@@ -2,7 +2,8 @@
 
 use std::{fs, time::Duration};
 
-use ande_devnet::{Launch, OnOrphan, Process, in_path, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Launch, OnOrphan, Process, in_path};
 use eyre::{ContextCompat as _, Result};
 use rustix::process::Signal;
 

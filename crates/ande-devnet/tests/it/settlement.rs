@@ -3,10 +3,12 @@
 use std::{os::unix::fs::MetadataExt as _, path::PathBuf, time::Duration};
 
 use alloy::providers::Provider as _;
+use ande_client::{amount::wei, rpc::Rpc, wait::wait_until};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSponsor, AndeTokenFactory};
+use ande_deploy::nodes::keys::NodeKeys;
 use ande_devnet::{
-    Account, Anvil, DeployPlan, Mode, NodeKeys, OnOrphan, Owner, Ports, Rpc, TestnetOptions,
-    deploy, fund, init_testnet, launch_testnet, register, wait_until, wei,
+    Account, Anvil, DeployPlan, Mode, OnOrphan, Owner, Ports, TestnetOptions, deploy, fund,
+    init_testnet, launch_testnet, register,
 };
 use eyre::Result;
 

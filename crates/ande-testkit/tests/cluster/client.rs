@@ -17,7 +17,7 @@ const JUDGED: usize = 3;
 
 /// Waits until the node says this of its client.
 async fn wait_client(cluster: &TestCluster, health: &str, limit: Duration) -> Result<()> {
-    ande_devnet::wait_until(&format!("the execution client is {health}"), limit, async || {
+    ande_client::wait::wait_until(&format!("the execution client is {health}"), limit, async || {
         let seen = cluster.observe(JUDGED).await.ok();
         Ok(seen.filter(|seen| seen.execution_client() == Some(health)).map(|_| ()))
     })
@@ -27,11 +27,12 @@ async fn wait_client(cluster: &TestCluster, health: &str, limit: Duration) -> Re
 /// Waits until the client has the cluster's block at a height.
 async fn wait_block(cluster: &TestCluster, client: &ExecutionClient, height: u64) -> Result<()> {
     let (theirs, ours) = (client.rpc()?, cluster.rpc(0)?);
-    let block = ande_devnet::wait_until("the execution client has the block", LIMIT, async || {
-        Ok(theirs.block(height).await.ok().flatten())
-    })
-    .await
-    .wrap_err_with(|| client.log_tail())?;
+    let block =
+        ande_client::wait::wait_until("the execution client has the block", LIMIT, async || {
+            Ok(theirs.block(height).await.ok().flatten())
+        })
+        .await
+        .wrap_err_with(|| client.log_tail())?;
     let expected = ours.block(height).await?.wrap_err("no such block")?;
     ensure!(block.hash == expected.hash, "the client has another block {height}");
     Ok(())
@@ -94,7 +95,7 @@ async fn builds(
     client.rpc()?.send_raw(&transfer.raw).await.wrap_err_with(|| client.log_tail())?;
     let rpc = cluster.rpc(0)?;
     let what = "what only the client has is in a block";
-    let height = ande_devnet::wait_until(what, 2 * LIMIT, async || {
+    let height = ande_client::wait::wait_until(what, 2 * LIMIT, async || {
         Ok(rpc.transaction_height(transfer.hash).await.ok().flatten())
     })
     .await
@@ -134,7 +135,7 @@ async fn blocks_that_a_client_builds_are_certified_beside_those_of_the_embedded_
             let report = load.finish().await?;
             builds(cluster, &client, &wallet.next_transfer()?).await?;
             let what = "a block of the client is taken as it is";
-            let taken = ande_devnet::wait_until(what, 2 * LIMIT, async || {
+            let taken = ande_client::wait::wait_until(what, 2 * LIMIT, async || {
                 let taken =
                     cluster.counter(JUDGED, "ande_execution_client_blocks_taken_total").await?;
                 Ok((taken > 0).then_some(taken))

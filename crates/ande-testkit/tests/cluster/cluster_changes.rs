@@ -5,7 +5,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{BANK_KEY, Mode, cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{BANK_KEY, Mode, cli_binary};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use rustix::process::Signal;

@@ -2,7 +2,8 @@
 
 use std::{path::Path, time::Duration};
 
-use ande_devnet::{node_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::node_binary;
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -2,7 +2,12 @@
 
 use std::{path::Path, process::Stdio, time::Duration};
 
-use ande_devnet::{Hex, Ports, REACHABLE_GAS_LIMIT, Rpc, cli_binary, genesis_file, wait_until};
+use ande_client::{
+    rpc::{Hex, Rpc},
+    wait::wait_until,
+};
+use ande_deploy::genesis::genesis_file;
+use ande_devnet::{Ports, REACHABLE_GAS_LIMIT, cli_binary};
 use ande_testkit::cast;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

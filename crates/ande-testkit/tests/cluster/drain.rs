@@ -3,7 +3,8 @@
 use std::{process::Command, time::Duration};
 
 use alloy::providers::{Provider as _, ProviderBuilder, WsConnect};
-use ande_devnet::{LOAD_SENDERS, Load, LoadPlan, cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{LOAD_SENDERS, Load, LoadPlan, cli_binary};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;

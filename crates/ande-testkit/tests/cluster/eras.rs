@@ -6,7 +6,8 @@ use alloy::{
     primitives::{Address, U64},
     providers::Provider as _,
 };
-use ande_devnet::{BANK_KEY, node_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{BANK_KEY, node_binary};
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, cast, run_program};
 use eyre::{ContextCompat as _, Result, ensure};

@@ -7,8 +7,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_client::wait::wait_until;
 use ande_consensus_bft::{BftConfig, Flooder};
-use ande_devnet::{Account, L2_CHAIN_ID, fund, register, wait_until};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::{Account, fund, register};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, eyre};
 

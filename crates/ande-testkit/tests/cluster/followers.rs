@@ -2,7 +2,8 @@
 
 use std::{ffi::OsStr, fs, os::unix::fs::MetadataExt as _, time::Duration};
 
-use ande_devnet::{cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::cli_binary;
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

@@ -3,7 +3,8 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::{B256, Bytes, hex, keccak256};
-use ande_devnet::{BANK_KEY, RpcError, node_binary, wait_until};
+use ande_client::{rpc::RpcError, wait::wait_until};
+use ande_devnet::{BANK_KEY, node_binary};
 use ande_testkit::{Plan, TestCluster, cast, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Deserialize;

@@ -2,8 +2,10 @@
 
 use std::{fs, ops::Range};
 
+use ande_client::wait::wait_until;
 use ande_contracts::AndeForks;
-use ande_devnet::{Fork, cli_binary, genesis_file, wait_until};
+use ande_deploy::genesis::genesis_file;
+use ande_devnet::{Fork, cli_binary};
 use ande_testkit::{Monitoring, Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

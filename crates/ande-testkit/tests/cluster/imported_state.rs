@@ -9,10 +9,9 @@ use std::{
 };
 
 use alloy::primitives::{Address, B256, Bytes, U256, keccak256};
-use ande_devnet::{
-    Anvil, BANK_KEY, Executor, L1_CHAIN_ID, Launch, OnOrphan, Ports, Process, Rpc, node_binary,
-    wait_until, write_genesis,
-};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::genesis::{Executor, write_genesis};
+use ande_devnet::{Anvil, BANK_KEY, L1_CHAIN_ID, Launch, OnOrphan, Ports, Process, node_binary};
 use ande_execution::state::{Account, AccountChange, BlockChanges, state_root};
 use ande_testkit::cast;
 use eyre::{ContextCompat as _, Result, bail, ensure};

@@ -6,7 +6,9 @@ use alloy::{
     consensus::TxEip1559,
     primitives::{B256, TxKind, U64},
 };
-use ande_devnet::{L2_CHAIN_ID, account_key, sign, wait_until};
+use ande_client::wait::wait_until;
+use ande_deploy::genesis::{L2_CHAIN_ID, account_key};
+use ande_devnet::sign;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};

@@ -2,10 +2,8 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, time::Duration};
 
-use ande_devnet::{
-    Launch, NODE_KEY_FILE, Node, OnOrphan, Ports, Process, VALIDATOR_KEY_FILE, node_binary,
-};
-use ande_keys::write_secret;
+use ande_devnet::{Launch, Node, OnOrphan, Ports, Process, node_binary};
+use ande_keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE, write_secret};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

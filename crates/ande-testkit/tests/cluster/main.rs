@@ -32,6 +32,7 @@ mod payloads;
 mod pools;
 mod posting;
 mod predeploys;
+mod production;
 mod propagation;
 mod proposer;
 mod providers;

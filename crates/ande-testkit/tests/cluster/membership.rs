@@ -7,7 +7,8 @@ mod rotation;
 
 use std::{collections::BTreeSet, time::Duration};
 
-use ande_devnet::{Account, foundry_binary, fund, wait_until, wei};
+use ande_client::{amount::wei, wait::wait_until};
+use ande_devnet::{Account, foundry_binary, fund};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use tokio::process::Command;
@@ -37,7 +38,7 @@ async fn fifth_validator_registers_with_cast_and_votes_from_the_epoch_the_contra
             let newcomer = former_follower(cluster).await?;
             let node = &cluster.cluster().nodes()[newcomer];
             let (address, endpoint, peer) = (node.address(), node.rpc_url(), node.keys().node_id());
-            let key_file = node.dir().join(ande_devnet::VALIDATOR_KEY_FILE);
+            let key_file = node.dir().join(ande_keys::VALIDATOR_KEY_FILE);
             let contracts = cluster.cluster().contracts();
             let l1 = cluster.cluster().l1_url();
             fund(&Account::bank(&l1)?, contracts.token, address, STAKE).await?;

@@ -2,7 +2,8 @@
 
 use std::{collections::BTreeSet, io::Write as _, process::Command, time::Duration};
 
-use ande_devnet::{Mode, cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Mode, cli_binary};
 use ande_primitives::Skip;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

@@ -7,7 +7,9 @@ use alloy::{
     primitives::{Address, Bytes, TxKind, keccak256},
     providers::Provider as _,
 };
-use ande_devnet::{Acknowledged, SignedTransaction, account_key, sign, wait_until};
+use ande_client::wait::wait_until;
+use ande_deploy::genesis::account_key;
+use ande_devnet::{Acknowledged, SignedTransaction, sign};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
@@ -179,7 +181,7 @@ pub(crate) async fn fill(cluster: &TestCluster) -> Result<Vec<Acknowledged>> {
             let block = rpc.block(height).await?.wrap_err("no block")?;
             transactions += block.transactions.len();
         }
-        let ops = ande_devnet::Rpc::new(cluster.node(0)?.ops_url(), BUSY)?;
+        let ops = ande_client::rpc::Rpc::new(cluster.node(0)?.ops_url(), BUSY)?;
         let pool: Value = ops.call("txpool_status", json!([])).await?;
         Ok((transactions == 0 && pool["pending"] != "0x0").then_some(pool))
     })

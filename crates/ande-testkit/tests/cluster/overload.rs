@@ -14,9 +14,12 @@ use alloy::{
     primitives::{Address, TxKind, U256},
     signers::local::PrivateKeySigner,
 };
-use ande_devnet::{
-    Acknowledged, Hex, Rpc, RpcError, SignedTransaction, account_key, sign, wait_until,
+use ande_client::{
+    rpc::{Hex, Rpc, RpcError},
+    wait::wait_until,
 };
+use ande_deploy::genesis::account_key;
+use ande_devnet::{Acknowledged, SignedTransaction, sign};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::json;

@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Browser, Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -2,9 +2,9 @@
 
 use std::{ffi::OsString, path::Path, time::Duration};
 
-use ande_devnet::{
-    FUNDED_ACCOUNTS, Launch, Mode, OnOrphan, Process, account_key, cli_binary, wait_until,
-};
+use ande_client::wait::wait_until;
+use ande_deploy::genesis::{FUNDED_ACCOUNTS, account_key};
+use ande_devnet::{Launch, Mode, OnOrphan, Process, cli_binary};
 use ande_keys::{write_secret, write_validator_key};
 use ande_primitives::ValidatorKey;
 use ande_testkit::{Plan, TestCluster};

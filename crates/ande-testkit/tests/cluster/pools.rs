@@ -10,12 +10,13 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     signers::local::PrivateKeySigner,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{
     AndePool,
     AndeRewards::{self, AndeRewardsInstance},
     AndeToken,
 };
-use ande_devnet::{Account, wait_until, wei};
+use ande_devnet::Account;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use futures::future::try_join_all;

@@ -7,7 +7,8 @@ use alloy::{
     primitives::{Address, utils::parse_ether},
     providers::Provider as _,
 };
-use ande_devnet::{Account, L2_CHAIN_ID, Mode, account_key, cli_binary, in_path, repository_root};
+use ande_deploy::genesis::{L2_CHAIN_ID, account_key};
+use ande_devnet::{Account, Mode, cli_binary, in_path, repository_root};
 use ande_l1::test_support::{Anvil, L1_CHAIN_ID, install_predeploys};
 use ande_testkit::{Plan, TestCluster, json_in, run_program};
 use eyre::{ContextCompat as _, Result, ensure};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_devnet::{Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
 

@@ -61,7 +61,7 @@ async fn proposer_killed_ten_times_under_load_loses_and_forks_nothing() -> Resul
         // What was acknowledged last is in a block a moment later.
         let last = report.acknowledged.last().wrap_err("no load")?.hash;
         let rpc = cluster.rpc(0)?;
-        ande_devnet::wait_until("the last acknowledged transaction is in a block", Duration::from_secs(15), async || {
+        ande_client::wait::wait_until("the last acknowledged transaction is in a block", Duration::from_secs(15), async || {
             Ok(rpc.transaction_height(last).await?)
         })
         .await?;

@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::cli_binary;
 use ande_l1::{
     L1Client,
     test_support::{Liar, Lie, TestBeacon},

@@ -17,7 +17,10 @@ use alloy::{
     sol,
     sol_types::SolCall as _,
 };
-use ande_devnet::{Account, BANK_KEY, CREATE2_FACTORY, Rpc, account_key, cli_binary, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_contracts::CREATE2_FACTORY;
+use ande_deploy::genesis::account_key;
+use ande_devnet::{Account, BANK_KEY, cli_binary};
 use ande_fees::AndeFees;
 use ande_testkit::{json_in, run_program};
 use eyre::{ContextCompat as _, Result, ensure};

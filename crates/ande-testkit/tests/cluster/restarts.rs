@@ -8,7 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{LOAD_SENDERS, Load, LoadPlan, Rpc};
+use ande_client::rpc::Rpc;
+use ande_devnet::{LOAD_SENDERS, Load, LoadPlan};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
 use tokio::task::{JoinHandle, JoinSet};

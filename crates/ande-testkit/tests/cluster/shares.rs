@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use alloy::primitives::keccak256;
-use ande_devnet::{L2_CHAIN_ID, SignedTransaction, wait_until};
+use ande_client::wait::wait_until;
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::SignedTransaction;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

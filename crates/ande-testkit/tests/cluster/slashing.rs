@@ -6,8 +6,9 @@ use alloy::{
     consensus::Transaction as _, eips::BlockId, network::TransactionBuilder as _, primitives::U256,
     providers::Provider as _, rpc::types::TransactionRequest, sol_types::SolCall as _,
 };
+use ande_client::wait::wait_until;
 use ande_contracts::{AndeConsensus, AndeToken, ContractError, Reverted};
-use ande_devnet::{cli_binary, wait_until};
+use ande_devnet::cli_binary;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;

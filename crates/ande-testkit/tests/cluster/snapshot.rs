@@ -2,7 +2,8 @@
 
 use std::{fs, path::Path, process::Output, time::Duration};
 
-use ande_devnet::{cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::cli_binary;
 use ande_execution::state::{StateError, StateOptions, StateStore};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

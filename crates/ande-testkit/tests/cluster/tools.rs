@@ -15,7 +15,9 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol,
 };
-use ande_devnet::{CREATE2_FACTORY, account_key, in_path, repository_root};
+use ande_contracts::CREATE2_FACTORY;
+use ande_deploy::genesis::account_key;
+use ande_devnet::{in_path, repository_root};
 use ande_testkit::{Plan, TestCluster, cast, forge, json_in, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use futures::StreamExt as _;

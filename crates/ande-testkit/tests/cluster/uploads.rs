@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use tokio::{
@@ -87,7 +87,7 @@ async fn a_validator_goes_on_voting_and_posting_beside_unfinished_uploads() -> R
             .await?;
 
             // A small call of a new client, during the flood.
-            let rpc = ande_devnet::Rpc::new(node.rpc_url(), LIMIT)?;
+            let rpc = ande_client::rpc::Rpc::new(node.rpc_url(), LIMIT)?;
             let posted = async || cluster.counter(0, "l2_settlement_included_total").await;
             let (height, batches) = (rpc.height().await?, posted().await?);
             wait_until("the validator votes and posts", LIMIT, async || {

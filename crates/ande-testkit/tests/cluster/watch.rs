@@ -8,7 +8,8 @@ use std::{
 };
 
 use alloy::primitives::B256;
-use ande_devnet::{BANK_KEY, cli_binary, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{BANK_KEY, cli_binary};
 use ande_testkit::{Plan, TestCluster, WrongClock, cast};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use serde_json::Value;

@@ -11,9 +11,8 @@ use std::{
 use alloy::{
     primitives::utils::parse_ether, providers::Provider as _, signers::local::PrivateKeySigner,
 };
-use ande_devnet::{
-    Account, LOAD_SENDERS, Load, LoadPlan, Mode, cli_binary, fund, register, wait_until,
-};
+use ande_client::wait::wait_until;
+use ande_devnet::{Account, LOAD_SENDERS, Load, LoadPlan, Mode, cli_binary, fund, register};
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use serde_json::Value;

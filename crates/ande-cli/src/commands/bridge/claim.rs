@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use alloy::{primitives::Address, rpc::types::TransactionReceipt, sol_types::SolCall as _};
+use ande_client::{send::Call, text::note};
 use ande_contracts::AndeBridge;
 use clap::Args;
 use eyre::{Context as _, Result, bail, ensure};
@@ -13,10 +14,7 @@ use super::{
     sending::{Done, SendArgs, poll_again},
     withdrawal_status::{State, Withdrawal, claimed},
 };
-use crate::{
-    output::{Output, note},
-    send::{Call, Sender},
-};
+use crate::{output::Output, sender::Sender};
 
 #[derive(Debug, Args)]
 pub(super) struct ClaimArgs {

@@ -64,7 +64,8 @@ impl Endpoints {
     /// names a bridge.
     async fn connect(&self) -> Result<(BridgeClient, bool)> {
         let Self { node, l1_rpc, trusted } = self;
-        let [l2, l1] = [crate::deployment::provider(node)?, crate::deployment::provider(l1_rpc)?];
+        let [l2, l1] =
+            [ande_client::provider::provider(node)?, ande_client::provider::provider(l1_rpc)?];
         let code = l2.get_code_at(GATE).await;
         let code = code.wrap_err_with(|| {
             format!("the rollup node at {node} does not respond; check --node")

@@ -5,6 +5,7 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
+use ande_client::amount::format_tokens;
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeTokenBridge};
 use ande_l1::token_bridge_queues_debts;
 use eyre::Result;
@@ -14,7 +15,6 @@ use super::{
     client::{BridgeClient, unless_failed},
     token::Unit,
 };
-use crate::amount::format_tokens;
 
 /// The amount that the bridge or a token bridge owes an account.
 #[derive(Debug, Serialize)]
@@ -98,7 +98,7 @@ impl Debt {
 
 #[cfg(test)]
 mod tests {
-    use ande_devnet::wei;
+    use ande_client::amount::wei;
 
     use super::{super::test_support::Responses, *};
 

@@ -6,6 +6,7 @@ use alloy::{
     primitives::{Address, B256, U256},
     rpc::types::TransactionReceipt,
 };
+use ande_client::{amount::parse_tokens, send::Call, text::note};
 use ande_contracts::{AndeBridge, AndeToken, AndeTokenBridge};
 use eyre::{Context as _, ContextCompat as _, Result};
 
@@ -17,11 +18,7 @@ use super::{
     token::{Pair, erc20},
     transfer::{TransferArgs, check_accepts_ether, check_balance},
 };
-use crate::{
-    amount::parse_tokens,
-    output::{Output, note},
-    send::{Call, Sender},
-};
+use crate::{output::Output, sender::Sender};
 
 impl TransferArgs {
     pub(super) async fn deposit(self, output: Output) -> Result<()> {

@@ -1,6 +1,7 @@
 //! `ande bridge end`.
 
 use alloy::primitives::B256;
+use ande_client::{send::Call, text::note};
 use ande_contracts::{AndeBridge, AndeConsensus, AndeSequencerCoordinator};
 use ande_forks::date;
 use clap::Args;
@@ -12,8 +13,8 @@ use super::{
     payer::Payer,
 };
 use crate::{
-    output::{Output, note},
-    send::{Call, SendMode, Step, describe},
+    output::Output,
+    sender::{SendMode, Step, describe},
 };
 
 #[derive(Debug, Args)]

@@ -4,18 +4,17 @@
 use std::{fs::File, io::Write as _, path::PathBuf};
 
 use alloy::primitives::Address;
-use ande_devnet::{Fees, Fork, REACHABLE_GAS_LIMIT};
+use ande_client::{address::parse_address, amount::format_tokens, text::note};
+use ande_deploy::fees::Fees;
 use ande_execution::{BridgeLink, EvmGenesis};
 use ande_fees::MIN_SCHEDULED_GAS_LIMIT;
+use ande_forks::Fork;
+use ande_node::REACHABLE_GAS_LIMIT;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
 use serde_json::{Value, json};
 
-use crate::{
-    address::parse_address,
-    amount::format_tokens,
-    output::{Output, note},
-};
+use crate::output::Output;
 
 #[derive(Debug, Args)]
 pub(super) struct GenesisArgs {
@@ -50,7 +49,7 @@ impl GenesisArgs {
         let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
         check_link(self.bridge, self.l1_chain_id, genesis.chain_id())?;
         if !ande_l1::is_development_chain_id(self.l1_chain_id) {
-            ande_devnet::reject_test_genesis(&text).wrap_err(
+            ande_deploy::genesis::reject_test_genesis(&text).wrap_err(
                 "a bridge to a public L1 needs a genesis with its own chain ID and without test \
                  accounts, which could withdraw what others deposit",
             )?;

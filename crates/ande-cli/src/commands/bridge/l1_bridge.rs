@@ -8,6 +8,7 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     sol_types::SolCall,
 };
+use ande_client::provider::provider;
 use ande_config::{Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeBridge;
 use ande_forks::date;
@@ -17,7 +18,6 @@ use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
 use super::{client::Endpoints, trust::TrustedBridge};
-use crate::deployment::provider;
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);

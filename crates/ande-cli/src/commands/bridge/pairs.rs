@@ -4,8 +4,12 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_contracts::AndeTokenFactory;
-use ande_devnet::CREATE2_FACTORY;
+use ande_client::{
+    address::parse_address,
+    send::Call,
+    text::{note, table},
+};
+use ande_contracts::{AndeTokenFactory, CREATE2_FACTORY};
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
 use serde::Serialize;
@@ -16,9 +20,8 @@ use super::{
     token::{Factory, MAX_DECIMALS, Pair, Unit, erc20},
 };
 use crate::{
-    address::parse_address,
-    output::{Output, note, table},
-    send::{Call, Sender, Step, describe},
+    output::Output,
+    sender::{Sender, Step, describe},
 };
 
 /// Maximum number of pairs in one listing. Anyone can create pairs, and each costs several requests.

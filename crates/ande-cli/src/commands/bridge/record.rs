@@ -1,6 +1,7 @@
 //! `ande bridge record`.
 
 use alloy::{providers::Provider as _, sol_types::SolCall as _};
+use ande_client::send::Call;
 use ande_contracts::AndeBridge;
 use ande_forks::date;
 use ande_l1::{RootRecord, collect_attestations};
@@ -11,7 +12,7 @@ use serde::Serialize;
 use super::{client::BridgeClient, l1_bridge::L1Bridge, sending::SendArgs};
 use crate::{
     output::Output,
-    send::{Call, Sender, Step, describe},
+    sender::{Sender, Step, describe},
 };
 
 #[derive(Debug, Args)]

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     output::{BadNews, Output},
-    send::{SendMode, Sender, Step, describe},
+    sender::{SendMode, Sender, Step, describe},
 };
 
 /// The polling interval is the time waited so far divided by this, within the bounds below.

@@ -4,6 +4,7 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
+use ande_client::{amount::format_tokens, text::table};
 use ande_contracts::AndeAttesters;
 use clap::Args;
 use eyre::{Result, eyre};
@@ -14,10 +15,7 @@ use super::{
     deposit_status::SentDeposit,
     outlook::Outlook,
 };
-use crate::{
-    amount::format_tokens,
-    output::{Output, table},
-};
+use crate::output::Output;
 
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {

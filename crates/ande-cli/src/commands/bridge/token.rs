@@ -5,6 +5,7 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     sol_types::SolValue as _,
 };
+use ande_client::amount::format_units;
 use ande_contracts::{
     AndeTokenFactory::AndeTokenFactoryInstance, AndeTokenGate::AndeTokenGateInstance,
 };
@@ -12,7 +13,6 @@ use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
 use super::client::{BridgeClient, unless_failed};
-use crate::amount::format_units;
 
 /// Maximum decimals that `AndeTokenFactory` accepts.
 pub(super) const MAX_DECIMALS: u8 = 36;

@@ -5,6 +5,7 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     rpc::types::TransactionRequest,
 };
+use ande_client::{address::parse_address, amount::parse_units};
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::{Deserialize, de::IgnoredAny};
@@ -14,7 +15,6 @@ use super::{
     sending::SendArgs,
     token::{MAX_DECIMALS, Pair, Unit, erc20},
 };
-use crate::{address::parse_address, amount::parse_units};
 
 #[derive(Debug, Args)]
 pub(super) struct TransferArgs {

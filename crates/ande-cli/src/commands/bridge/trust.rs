@@ -2,10 +2,11 @@
 //! the money.
 
 use alloy::primitives::Address;
+use ande_client::address::parse_address;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 
-use crate::{address::parse_address, commands::join::Source};
+use crate::commands::join::Source;
 
 /// Names the bridge.
 #[derive(Debug, Default, Args)]

@@ -6,6 +6,7 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
+use ande_client::{amount::parse_tokens, send::Call, text::note};
 use ande_contracts::{AndeGate, AndeTokenGate};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use url::Url;
@@ -19,11 +20,7 @@ use super::{
     trust::TrustedBridge,
     withdrawal_status::{State, Withdrawal},
 };
-use crate::{
-    amount::parse_tokens,
-    output::{Output, note},
-    send::Call,
-};
+use crate::output::Output;
 
 /// Gas limit that suffices for any withdrawal number. An estimate would hold only for the next
 /// number, which another transaction may take first.

@@ -3,6 +3,7 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{eips::BlockId, primitives::Address, providers::Provider as _};
+use ande_client::{address::parse_address, text::note};
 use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_contracts::AndeConsensus;
 use ande_execution::GATE;
@@ -20,13 +21,7 @@ use super::{
     members::{REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc, voters},
     readiness::require_fit,
 };
-use crate::{
-    address::parse_address,
-    config_file::ConfigFile,
-    nodes::Role,
-    output::{Output, note},
-    voting_key,
-};
+use crate::{config_file::ConfigFile, nodes::Role, output::Output, voting_key};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  \

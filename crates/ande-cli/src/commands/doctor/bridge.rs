@@ -1,6 +1,7 @@
 //! Checks that the bridge can record roots: its attesters, the validator count and its end.
 
 use alloy::{eips::BlockId, primitives::Address};
+use ande_client::text::plain;
 use ande_config::{Genesis, NodeConfig};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator};
 use ande_l1::{BridgeCapabilities, L1Client, L1Error};
@@ -8,7 +9,7 @@ use futures::future::join_all;
 use serde_json::json;
 
 use super::finding::{Findings, whole};
-use crate::{nodes::call_node, output::plain};
+use crate::nodes::call_node;
 
 const DAY: u64 = 86_400;
 /// Remaining time at which the end of the bridge is near, as in the alert `AndeBridgeEndsSoon`.

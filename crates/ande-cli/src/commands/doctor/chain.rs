@@ -1,10 +1,11 @@
 //! Checks of the L1 endpoints, the contracts and the validator's registration.
 
 use alloy::primitives::{Address, B256, U256};
+use ande_client::{send::quoted, text::plain};
 use ande_clock::now_ms;
 use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
-use ande_devnet::is_loopback;
+use ande_http_client::is_loopback;
 use ande_l1::{DeploymentError, L1Client, L1Error};
 use ande_node::NodeError;
 use url::Url;
@@ -15,7 +16,7 @@ use super::{
     finding::{Findings, whole},
     network::host,
 };
-use crate::{diagnosis::CLOCK_SKEW_MS, nodes::ask_one, output::plain, send::quoted};
+use crate::{diagnosis::CLOCK_SKEW_MS, nodes::ask_one};
 
 /// Runs the node's startup checks against each L1 endpoint. Returns whether at least one endpoint
 /// serves this chain.

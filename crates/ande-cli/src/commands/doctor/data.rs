@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use alloy::primitives::B256;
+use ande_client::text::printable;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
 use ande_membership::{chain_identity, has_fallback};
 use ande_primitives::Era;
@@ -10,7 +11,6 @@ use ande_store::{ChainReader, StoreError, lock_holder};
 use ande_sync::{Forks, FraudLog, LastFailure};
 
 use super::finding::{Findings, whole};
-use crate::output::printable;
 
 /// Reports a database that the node would reject, and forgeries that keep the node stopped.
 pub(super) async fn stored_chain(config: &NodeConfig, genesis: B256, findings: &mut Findings) {

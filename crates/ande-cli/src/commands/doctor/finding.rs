@@ -69,5 +69,5 @@ impl Findings {
 
 /// An error with its causes in one line.
 pub(super) fn whole(error: &dyn std::error::Error) -> String {
-    crate::output::printable(&ande_primitives::with_causes(error))
+    ande_client::text::printable(&ande_primitives::with_causes(error))
 }

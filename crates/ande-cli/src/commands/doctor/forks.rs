@@ -1,7 +1,9 @@
 //! Reports hard fork readiness as the running node sees it.
 
+use ande_client::text::printable;
+
 use super::finding::Findings;
-use crate::{nodes::NodeStatus, output::printable};
+use crate::nodes::NodeStatus;
 
 pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
     if let Some(warning) = status.forks.warning(status.time_ms / 1_000) {

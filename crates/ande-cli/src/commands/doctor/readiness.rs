@@ -1,7 +1,9 @@
 //! Reports the problems that the running node has found itself.
 
+use ande_client::text::printable;
+
 use super::finding::Findings;
-use crate::{nodes::NodeStatus, output::printable};
+use crate::nodes::NodeStatus;
 
 pub(super) fn readiness(status: &NodeStatus, findings: &mut Findings) {
     for problem in &status.problems {

@@ -7,7 +7,14 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall as _,
 };
-use ande_devnet::{CREATE2_FACTORY, L2_CHAIN_ID};
+use ande_client::{
+    address::parse_address,
+    amount::{format_tokens, parse_tokens},
+    provider::provider,
+    send::Call,
+};
+use ande_contracts::CREATE2_FACTORY;
+use ande_deploy::genesis::L2_CHAIN_ID;
 use ande_fees::{AndeFees, FUND};
 use clap::{Args, Subcommand};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
@@ -15,16 +22,14 @@ use serde::Serialize;
 use url::Url;
 
 use crate::{
-    address::parse_address,
-    amount::{format_tokens, parse_tokens},
     commands::{
         bridge::{Payer, WITHDRAWAL_GAS, check_ether_withdrawal},
         join::Source,
     },
     config_file::local_url,
-    deployment::{ChainArgs, provider},
+    deployment::ChainArgs,
     output::Output,
-    send::{Call, SendMode, Sender, Step, describe},
+    sender::{SendMode, Sender, Step, describe},
 };
 
 #[derive(Debug, Subcommand)]

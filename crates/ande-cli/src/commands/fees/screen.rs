@@ -1,14 +1,14 @@
 //! Formats the text output of `ande fees`, and a validator's figures in `ande validator show`.
 
 use alloy::primitives::U256;
+use ande_client::{
+    amount::{format_tokens, format_units},
+    text::table,
+};
 use ande_forks::date;
 use ande_rpc::{FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees};
 
-use crate::{
-    amount::{format_tokens, format_units},
-    diagnosis::time,
-    output::table,
-};
+use crate::diagnosis::time;
 
 const UNKNOWN: &str = "unknown";
 /// Amounts are cut to this many significant digits.

@@ -15,7 +15,7 @@ use std::{
 
 use alloy::primitives::Address;
 use ande_config::{NetworkFile, NodeConfig, Overrides, RawData};
-use ande_devnet::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
+use ande_keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use eyre::{Context as _, Result, bail, ensure};
 
 use self::{node_toml::node_toml, report::Keys};
@@ -25,10 +25,9 @@ pub(crate) use self::{
     report::Joined,
     source::Source,
 };
-use crate::{
-    deployment::{StartProblem, start_problem},
-    output::note,
-};
+use ande_client::text::note;
+
+use crate::deployment::{StartProblem, start_problem};
 
 const CONFIG_FILE: &str = "node.toml";
 const POSTER_KEY_FILE: &str = "poster.key";

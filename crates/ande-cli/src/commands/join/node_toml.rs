@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use ande_config::NetworkFile;
-use ande_devnet::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE, is_loopback};
+use ande_http_client::is_loopback;
+use ande_keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_node::MIN_PROPOSE_TIMEOUT;
 use eyre::{ContextCompat as _, Result};
 use toml_edit::{Array, DocumentMut, Item, table, value};

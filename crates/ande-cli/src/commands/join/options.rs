@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use alloy::primitives::Address;
+use ande_client::address::parse_address;
 use ande_haproxy::{Backend, Trust};
 use clap::Args;
 use eyre::Result;
 use url::Url;
 
 use super::{Joined, Source, join};
-use crate::address::parse_address;
 
 /// The operator's own access to L1 and to Celestia, which a network file does not contain.
 #[derive(Debug, Args)]

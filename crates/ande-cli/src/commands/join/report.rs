@@ -6,6 +6,11 @@ use alloy::{
     eips::BlockId,
     primitives::{Address, B256, U256},
 };
+use ande_client::{
+    amount::format_tokens,
+    send::quoted,
+    text::{note, plain},
+};
 use ande_config::{NetworkFile, NodeConfig};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus};
 use ande_l1::L1Client;
@@ -15,11 +20,6 @@ use serde::Serialize;
 use url::Url;
 
 use super::Role;
-use crate::{
-    amount::format_tokens,
-    output::{note, plain},
-    send::quoted,
-};
 
 /// The public parts of a node's keys.
 #[derive(Debug, Default, Serialize)]

@@ -3,7 +3,7 @@
 use std::{convert::Infallible, fmt, path::PathBuf, str::FromStr, time::Duration};
 
 use ande_config::NetworkFile;
-use ande_devnet::is_loopback;
+use ande_http_client::is_loopback;
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 

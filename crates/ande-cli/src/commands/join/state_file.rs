@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_client::text::note;
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::ImportedState;
 use ande_sync::GenesisStateFile;
@@ -14,7 +15,6 @@ use tempfile::NamedTempFile;
 use url::Url;
 
 use super::Source;
-use crate::output::note;
 
 /// Timeout for connecting and for each read. The whole download has none, because the file can be
 /// large.

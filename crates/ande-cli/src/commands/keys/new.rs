@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use alloy::primitives::Address;
-use ande_devnet::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
+use ande_keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_primitives::NodeId;
 use clap::Args;
 use eyre::{Context as _, Result, bail};

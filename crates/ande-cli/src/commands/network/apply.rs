@@ -8,6 +8,11 @@ use alloy::{
     rpc::types::TransactionRequest,
     signers::{SignerSync as _, local::PrivateKeySigner},
 };
+use ande_client::{
+    pending_transaction::PendingTransaction,
+    send::refused,
+    text::{note, table},
+};
 use ande_config::NetworkFile;
 use ande_l1::spare_gas;
 use clap::Args;
@@ -21,13 +26,7 @@ use super::{
     plan::{Prepared, ether, missing_note, require_success},
     verify, write_durably,
 };
-use crate::{
-    commands::bridge::payer::Payer,
-    deployment::signer,
-    output::{Output, note, table},
-    pending_transaction::PendingTransaction,
-    send::refused,
-};
+use crate::{commands::bridge::payer::Payer, deployment::signer, output::Output};
 
 /// The arguments of `ande network apply`. Without a flag for the key, it reads `deployer.key`.
 #[derive(Debug, Args)]

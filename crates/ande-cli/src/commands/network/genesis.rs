@@ -1,14 +1,16 @@
 //! Builds the genesis of a network from `network.toml` and the predeploys.
 
 use alloy::primitives::B256;
-use ande_devnet::{Fees, Fork, empty_genesis, with_gate};
+use ande_deploy::{fees::Fees, genesis::empty_genesis};
+use ande_devnet::with_gate;
 use ande_execution::{BridgeLink, EvmGenesis};
+use ande_forks::Fork;
 use eyre::{Context as _, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::{import::continue_state, spec::Spec, steps::Addresses};
-use crate::predeploys::{self, Accounts};
+use crate::commands::network::predeploys::{self, Accounts};
 
 /// The name of the genesis file beside `network.toml`.
 pub(super) const GENESIS_FILE: &str = "genesis.json";

@@ -14,6 +14,7 @@ use alloy::{
     rpc::client::RpcClient,
     transports::http::Http,
 };
+use ande_client::{amount::format_tokens, text::note};
 use ande_execution::{
     Collision, EvmGenesis, ImportedState, Resolution, state::StateSummary, system_contracts,
 };
@@ -25,10 +26,7 @@ use serde_json::{Map, Value, json};
 use url::Url;
 
 use super::{genesis::GENESIS_FILE, source::Source, write_durably};
-use crate::{
-    amount::format_tokens,
-    output::{Output, note},
-};
+use crate::output::Output;
 
 /// Interval between progress reports.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);

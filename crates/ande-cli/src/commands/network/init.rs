@@ -3,12 +3,13 @@
 use std::{fs, path::PathBuf};
 
 use alloy::primitives::Address;
+use ande_client::address::parse_address;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
 use serde_json::json;
 
 use super::{KEY_FILE, SPEC_FILE, write_durably};
-use crate::{address::parse_address, output::Output};
+use crate::output::Output;
 
 const TEMPLATE: &str = include_str!("template.toml");
 

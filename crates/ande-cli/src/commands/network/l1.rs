@@ -7,9 +7,9 @@ use alloy::{
     primitives::{Address, Bytes},
     providers::{DynProvider, Provider as _},
 };
+use ande_client::{amount::format_tokens, provider::provider, text::note};
 use ande_config::RawData;
-use ande_contracts::AndeToken;
-use ande_devnet::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
+use ande_contracts::{AndeToken, CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 use ande_l1::{L1Block, L1Client, Timing, check_timing, unless_refused};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use url::Url;
@@ -19,7 +19,6 @@ use super::{
     source::Source,
     spec::{Spec, Token},
 };
-use crate::{amount::format_tokens, deployment::provider, output::note};
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);

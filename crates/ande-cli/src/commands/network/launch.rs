@@ -14,7 +14,7 @@ use super::{
     spec::Spec,
     steps::{self, Addresses, Contract, Step},
 };
-use crate::predeploys::Accounts;
+use crate::commands::network::predeploys::Accounts;
 
 /// A rehearsed deployment.
 #[derive(Debug)]

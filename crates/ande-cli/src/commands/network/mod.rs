@@ -23,6 +23,7 @@ mod init;
 mod l1;
 mod launch;
 mod plan;
+mod predeploys;
 mod rehearsal;
 pub(super) mod running_chain;
 mod source;

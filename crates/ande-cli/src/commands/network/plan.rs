@@ -7,6 +7,10 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
+use ande_client::{
+    amount::{format_tokens, format_units},
+    text::table,
+};
 use ande_l1::spare_gas;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
@@ -21,11 +25,7 @@ use super::{
     spec::Spec,
     trust,
 };
-use crate::{
-    amount::{format_tokens, format_units},
-    output::{Output, table},
-    predeploys,
-};
+use crate::{commands::network::predeploys, output::Output};
 
 /// The gas of the empty transaction that uses up the nonce of a shared contract that L1 has.
 const FILLER_GAS: u64 = 21_000;

@@ -7,8 +7,7 @@ use alloy::{
     primitives::{Address, Bytes},
     sol_types::SolCall,
 };
-use ande_contracts::Reverted;
-use ande_devnet::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
+use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, Reverted};
 use eyre::{Result, bail, ensure};
 use revm::{
     Context, DatabaseCommit as _, ExecuteEvm as _, MainBuilder as _, MainContext as _,

@@ -6,8 +6,9 @@ use alloy::{
     rpc::types::TransactionRequest,
     sol_types::SolValue as _,
 };
-use ande_contracts::{AndeConsensus, RunningChainCoordinator};
-use ande_devnet::{Account, CREATE2_FACTORY, DeployPlan, wei};
+use ande_client::amount::wei;
+use ande_contracts::{AndeConsensus, CREATE2_FACTORY, RunningChainCoordinator};
+use ande_devnet::{Account, DeployPlan};
 use eyre::{Result, ensure};
 
 use super::{

@@ -12,10 +12,9 @@ use std::{
 };
 
 use alloy::primitives::{Address, U256};
+use ande_client::{address::parse_address, amount::parse_units, text::plain};
 use eyre::{Context as _, Result, ensure, eyre};
 use toml_edit::{ImDocument, Item};
-
-use crate::{address::parse_address, amount::parse_units, output::plain};
 
 /// Maximum size of the file. The longest lists need a tenth of it.
 const MAX_BYTES: u64 = 1 << 20;

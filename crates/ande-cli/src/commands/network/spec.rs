@@ -1,9 +1,9 @@
 //! The content of `network.toml`, with every check that needs no L1.
 
 use alloy::primitives::{Address, U256};
+use ande_client::amount::wei;
 use ande_config::{NetworkSettings, RawData};
 use ande_contracts::{AndeBridge::Committee, AndeSponsor::SponsorTerms};
-use ande_devnet::wei;
 use ande_fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
 use ande_l1::Finality;
 use ande_node::REACHABLE_GAS_LIMIT;

@@ -5,11 +5,11 @@ use alloy::{
     sol_types::{SolCall as _, SolValue as _},
 };
 use ande_contracts::{
-    AndeBridge, AndeConsensus, AndeConsensus::ConsensusConfig, AndeExit, AndeForks,
-    AndePoolFactory, AndeRewards, AndeSequencerCoordinator, AndeSponsor, AndeSurplus,
-    AndeTokenFactory,
+    AndeBridge,
+    AndeConsensus::{self, ConsensusConfig},
+    AndeExit, AndeForks, AndePoolFactory, AndeRewards, AndeSequencerCoordinator, AndeSponsor,
+    AndeSurplus, AndeTokenFactory, CREATE2_FACTORY,
 };
-use ande_devnet::CREATE2_FACTORY;
 use eyre::Result;
 
 use super::{

@@ -1,13 +1,13 @@
 //! Says in plain words whom the users of a network trust.
 
 use alloy::primitives::Address;
+use ande_client::amount::format_tokens;
 use ande_config::RawData;
 
 use super::{
     launch::Launch,
     spec::{Bridge, DAY, HOUR, Spec, Token},
 };
-use crate::amount::format_tokens;
 
 /// Returns one paragraph for each party. `docs/explanation/bridge.md` has the details.
 pub(super) fn statements(launch: &Launch) -> Vec<String> {

@@ -3,13 +3,13 @@
 use std::time::{Duration, UNIX_EPOCH};
 
 use alloy::{primitives::Address, sol_types::SolCall as _};
+use ande_client::{amount::format_tokens, send::Call, text::plain};
 use ande_contracts::{
     AndeConsensus::{disablePermissionedCall, setAllowedCall, setGuardianCall, setParamCall},
     AndeForks::{announceCall, cancelCall},
 };
 
 use super::parameters::Parameter;
-use crate::{amount::format_tokens, output::plain, send::Call};
 
 /// The first Unix time that RFC 3339 cannot express.
 const YEAR_10_000: u64 = 253_402_300_800;

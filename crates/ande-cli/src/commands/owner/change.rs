@@ -1,6 +1,7 @@
 //! Simulates the owner's calls, and then sends or schedules them.
 
 use alloy::sol_types::SolEvent as _;
+use ande_client::{send::Call, text::note};
 use ande_contracts::{AndeConsensus::ParamUpdated, ContractError, Reverted};
 use eyre::{Context as _, Result, bail, ensure};
 
@@ -10,10 +11,7 @@ use super::{
     session::{Outcome, Session, State},
     timelock::{Role, Timelock},
 };
-use crate::{
-    output::note,
-    send::{Call, simulate},
-};
+use crate::sender::simulate;
 
 /// One call of the owner.
 pub(super) struct Change {

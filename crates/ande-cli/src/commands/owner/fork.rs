@@ -3,6 +3,7 @@
 use std::time::UNIX_EPOCH;
 
 use alloy::primitives::Address;
+use ande_client::{address::parse_address, send::Call, text::note};
 use ande_contracts::AndeForks;
 use ande_forks::Fork;
 use clap::Args;
@@ -11,7 +12,7 @@ use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use super::{
     action::date, change::Change, parameters::format_duration, session::Session, timelock::l1_time,
 };
-use crate::{address::parse_address, deployment::ChainArgs, output::note, send::Call};
+use crate::deployment::ChainArgs;
 
 /// A fork and its time.
 #[derive(Debug, Args)]

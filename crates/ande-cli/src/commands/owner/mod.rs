@@ -15,6 +15,7 @@ mod tasks;
 mod timelock;
 
 use alloy::primitives::{Address, B256};
+use ande_client::address::parse_address;
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
 
@@ -24,7 +25,7 @@ use self::{
     parameters::Assignment,
     session::{Account, Session},
 };
-use crate::{address::parse_address, deployment::ChainArgs, events::Newest, output::Output};
+use crate::{deployment::ChainArgs, events::Newest, output::Output};
 
 /// The subcommands of `ande owner`.
 #[derive(Debug, Subcommand)]

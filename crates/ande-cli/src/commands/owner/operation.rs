@@ -6,8 +6,9 @@ use alloy::{
 };
 
 pub(super) use self::abi::ITimelock;
+use ande_client::send::Call;
+
 use self::abi::ITimelock::{CallSalt, CallScheduled};
-use crate::send::Call;
 
 #[allow(unreachable_pub, clippy::too_many_arguments)]
 mod abi {

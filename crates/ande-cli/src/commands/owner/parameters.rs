@@ -1,13 +1,12 @@
 //! The parameters that `setParam` changes, and their values as people write them.
 
 use alloy::primitives::{Address, B256, U256};
-use ande_contracts::AndeConsensus::ConsensusConfig;
-use eyre::{ContextCompat as _, Result, ensure};
-
-use crate::{
+use ande_client::{
     address::parse_address,
     amount::{format_tokens, parse_units},
 };
+use ande_contracts::AndeConsensus::ConsensusConfig;
+use eyre::{ContextCompat as _, Result, ensure};
 
 /// The values of `ScheduleMode`, in order.
 const MODES: [&str; 5] = ["round-robin", "weighted", "ranked", "wheel", "standing"];

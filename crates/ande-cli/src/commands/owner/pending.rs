@@ -1,6 +1,7 @@
 //! `ande owner execute` and `ande owner cancel`.
 
 use alloy::primitives::B256;
+use ande_client::send::Call;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 
 use super::{
@@ -10,7 +11,6 @@ use super::{
     session::{Outcome, Session, State},
     timelock::Role,
 };
-use crate::send::Call;
 
 pub(super) async fn execute(session: Session, id: B256, search: &Search) -> Result<Outcome> {
     let timelock = session.timelock()?;

@@ -1,6 +1,7 @@
 //! The owner and the sending account of one command, and the command's result.
 
 use alloy::primitives::{Address, B256};
+use ande_client::send::Call;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
@@ -10,7 +11,7 @@ use crate::{
     commands::bridge::payer::Payer,
     deployment::{ChainArgs, Deployment},
     output::Output,
-    send::{Call, SendMode, Sender, Step, describe},
+    sender::{SendMode, Sender, Step, describe},
 };
 
 /// The account that sends: the owner, or an account with a role in the owner's timelock.
@@ -100,7 +101,7 @@ impl Outcome {
     pub(super) fn show(&self, output: Output) -> Result<()> {
         if self.dry_run && !self.steps.is_empty() && !output.json {
             // Standard output holds only the `cast` commands, so that a shell can run it.
-            crate::output::note(&self.summary());
+            ande_client::text::note(&self.summary());
             return output.text(&describe(&self.steps));
         }
         output.show(self, |_| format!("{}{}\n", describe(&self.steps), self.summary()))

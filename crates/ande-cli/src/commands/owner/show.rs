@@ -7,6 +7,7 @@ use alloy::{
     rpc::types::Filter,
     sol_types::SolEvent as _,
 };
+use ande_client::text::table;
 use ande_contracts::AndeConsensus::{AllowedSet, ParamUpdated};
 use eyre::Result;
 use serde::Serialize;
@@ -19,7 +20,7 @@ use super::{
 };
 use crate::{
     deployment::{ChainArgs, Deployment},
-    output::{Output, table},
+    output::Output,
 };
 
 #[derive(Debug, Serialize)]

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use alloy::primitives::{Address, U256};
+use ande_client::{send::Call, text::note};
 use ande_contracts::AndeConsensus;
 use eyre::{Result, ensure};
 
 use super::{change::Change, parameters::Assignment, session::Session};
-use crate::{output::note, send::Call};
 
 pub(super) async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
     let consensus = &session.deployment.consensus;

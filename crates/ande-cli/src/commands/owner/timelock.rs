@@ -8,6 +8,7 @@ use alloy::{
     rpc::types::Filter,
     sol_types::SolEvent as _,
 };
+use ande_client::send::Call;
 use eyre::{ContextCompat as _, Result, bail};
 
 use super::{
@@ -18,7 +19,7 @@ use super::{
     },
     session::State,
 };
-use crate::{deployment::Deployment, send::Call};
+use crate::deployment::Deployment;
 
 /// Maximum number of times that the same calls can be executed through these commands.
 const MAX_REPEATS: u16 = 1_000;

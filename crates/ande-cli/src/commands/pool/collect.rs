@@ -6,18 +6,13 @@ use alloy::{
     primitives::{Address, U256},
     providers::DynProvider,
 };
+use ande_client::{address::parse_address, send::Call, text::note};
 use ande_contracts::AndeRewards::{self, AndeRewardsInstance};
 use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 
 use super::session::{Payment, Session, Target, send};
-use crate::{
-    address::parse_address,
-    commands::bridge::client::unless_reverted,
-    deployment::ChainArgs,
-    output::{Output, note},
-    send::Call,
-};
+use crate::{commands::bridge::client::unless_reverted, deployment::ChainArgs, output::Output};
 
 /// Maximum number of programs that one run reads. Anyone can fund a program.
 const MAX_PROGRAMS: u64 = 1_000;

@@ -4,13 +4,13 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_contracts::{AndePool::AndePoolInstance, AndePoolFactory};
-use ande_devnet::CREATE2_FACTORY;
+use ande_client::amount::format_tokens;
+use ande_contracts::{AndePool::AndePoolInstance, AndePoolFactory, CREATE2_FACTORY};
 use ande_forks::date;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use crate::{amount::format_tokens, deployment::Deployment, validators::RegisteredValidator};
+use crate::{deployment::Deployment, validators::RegisteredValidator};
 
 /// The CREATE2 salt of the factory.
 pub(super) const FACTORY_SALT: B256 = B256::ZERO;

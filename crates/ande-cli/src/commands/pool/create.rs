@@ -5,8 +5,12 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolConstructor as _,
 };
-use ande_contracts::{AndePool, AndePoolFactory};
-use ande_devnet::CREATE2_FACTORY;
+use ande_client::{
+    amount::{format_tokens, parse_tokens, parse_units},
+    send::Call,
+    text::note,
+};
+use ande_contracts::{AndePool, AndePoolFactory, CREATE2_FACTORY};
 use clap::Args;
 use eyre::{Result, ensure};
 
@@ -15,11 +19,9 @@ use super::{
     session::{Done, send},
 };
 use crate::{
-    amount::{format_tokens, parse_tokens, parse_units},
     commands::validator::owner::{Owner, OwnerKey},
     deployment::ChainArgs,
-    output::{Output, note},
-    send::Call,
+    output::Output,
     voting_key,
 };
 

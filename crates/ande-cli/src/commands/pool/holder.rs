@@ -5,6 +5,7 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
+use ande_client::{address::parse_address, amount::format_tokens, send::refused};
 use ande_contracts::AndePool;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, bail, ensure};
@@ -13,10 +14,7 @@ use super::{
     contract::Stage,
     session::{Payment, Session, Target},
 };
-use crate::{
-    address::parse_address, amount::format_tokens, commands::validator::checks::Checks,
-    deployment::ChainArgs, output::Output, send::refused,
-};
+use crate::{commands::validator::checks::Checks, deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Args)]
 pub(crate) struct RedeemArgs {

@@ -11,6 +11,7 @@ mod show;
 use std::path::PathBuf;
 
 use alloy::primitives::U256;
+use ande_client::amount::parse_tokens;
 use ande_contracts::AndePool;
 use clap::Subcommand;
 use eyre::Result;
@@ -19,7 +20,7 @@ use self::{
     collect::CollectArgs, create::CreateArgs, holder::RedeemArgs, session::Target, show::ShowArgs,
 };
 use super::validator::{Node, checks::Checks, new_key::NewKey};
-use crate::{amount::parse_tokens, deployment::ChainArgs, output::Output};
+use crate::{deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PoolCommand {

@@ -3,15 +3,14 @@
 use std::path::PathBuf;
 
 use alloy::{primitives::U256, sol_types::SolCall};
+use ande_client::{amount::format_tokens, text::note};
 use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndePool};
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::{contract::Stage, session::Session};
 use crate::{
-    amount::format_tokens,
     commands::validator::{Node, checks::Checks, new_key::NewKey},
     deployment::ChainArgs,
-    output::note,
     validators::RegisteredValidator,
     voting_key,
 };

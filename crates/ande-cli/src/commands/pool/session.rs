@@ -5,18 +5,17 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
+use ande_client::{address::parse_address, amount::format_tokens, send::Call, text::note};
 use clap::Args;
 use eyre::Result;
 use serde::Serialize;
 
 use super::contract::Pool;
 use crate::{
-    address::parse_address,
-    amount::format_tokens,
     commands::validator::owner::{Owner, OwnerKey},
     deployment::ChainArgs,
-    output::{Output, note},
-    send::{Call, Step, describe},
+    output::Output,
+    sender::{Step, describe},
 };
 
 /// Selects a pool and the account that calls it.

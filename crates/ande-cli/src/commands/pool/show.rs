@@ -1,6 +1,11 @@
 //! `ande pool show`.
 
 use alloy::primitives::Address;
+use ande_client::{
+    address::parse_address,
+    amount::{format_tokens, format_units},
+    send::refused,
+};
 use ande_contracts::AndeToken;
 use clap::Args;
 use eyre::Result;
@@ -10,14 +15,7 @@ use super::{
     contract::{Pool, Stage},
     create::{DAY_SECONDS, PERCENT_DECIMALS},
 };
-use crate::{
-    address::parse_address,
-    amount::{format_tokens, format_units},
-    deployment::ChainArgs,
-    output::Output,
-    send::refused,
-    validators::RegisteredValidator,
-};
+use crate::{deployment::ChainArgs, output::Output, validators::RegisteredValidator};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {

@@ -7,6 +7,7 @@ mod records;
 mod restart;
 mod section;
 
+use ande_client::text::{plain, printable};
 use ande_config::NodeConfig;
 use ande_signing::Status;
 use clap::Subcommand;
@@ -15,7 +16,7 @@ use eyre::{ContextCompat as _, Result};
 use self::{move_back::MoveBackArgs, move_in::MoveArgs};
 use crate::{
     config_file::ConfigFile,
-    output::{BadNews, Output, plain, printable},
+    output::{BadNews, Output},
     voting_key,
 };
 

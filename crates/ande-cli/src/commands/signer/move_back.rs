@@ -4,6 +4,7 @@
 //! can store it. The records are written before the key, and the configuration changes last, so an
 //! interrupted command can be repeated.
 
+use ande_client::text::note;
 use ande_config::{Overrides, ValidatorSource};
 use ande_keys::{read_configured_key, write_configured_key};
 use ande_signing::{Call, Response};
@@ -16,11 +17,7 @@ use super::{
     restart::RestartArgs,
     section::Edit,
 };
-use crate::{
-    config_file::ConfigFile,
-    output::{Output, note},
-    voting_key,
-};
+use crate::{config_file::ConfigFile, output::Output, voting_key};
 
 const UNCHANGED: &str = "nothing was changed, because this node cannot store the key";
 

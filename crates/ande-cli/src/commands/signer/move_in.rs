@@ -11,6 +11,10 @@ use alloy::{
     primitives::{Address, B256},
     providers::Provider as _,
 };
+use ande_client::{
+    send::quoted,
+    text::{note, printable},
+};
 use ande_config::{NodeConfig, Overrides, ValidatorSource};
 use ande_keys::{read_configured_key, read_node_key};
 use ande_primitives::{NodeId, ValidatorKey};
@@ -26,12 +30,7 @@ use super::{
     restart::{POLL_INTERVAL, RESTART_TIMEOUT, RestartArgs},
     section::Edit,
 };
-use crate::{
-    config_file::ConfigFile,
-    output::{Output, note, printable},
-    send::quoted,
-    voting_key,
-};
+use crate::{config_file::ConfigFile, output::Output, voting_key};
 
 #[derive(Debug, Args)]
 pub(crate) struct MoveArgs {

@@ -3,16 +3,14 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::Address;
+use ande_client::text::{note, printable};
 use ande_config::NodeConfig;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::{
-    nodes::{NodeStatus, OpsEndpoint, Phase, ask_one},
-    output::{note, printable},
-};
+use crate::nodes::{NodeStatus, OpsEndpoint, Phase, ask_one};
 
 /// Time before the node's next turn that a restart needs, apart from draining.
 const RESTART_TIME: Duration = Duration::from_secs(5);

@@ -2,12 +2,12 @@
 
 use std::fmt::Write as _;
 
+use ande_client::text::{plain, printable, table};
 use ande_forks::{ChangeList, Upgrade};
 
 use crate::{
     diagnosis::{Diagnosis, named, time, trouble},
     nodes::{Asked, NodeStatus, Phase, Settlement},
-    output::{plain, printable, table},
 };
 
 /// Formats the chain summary, the node table and the diagnosis.

@@ -6,11 +6,10 @@ use std::{
     path::Path,
 };
 
+use ande_client::text::plain;
 use ande_delay::{DelayProof, MAX_PROOF_BYTES};
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
-
-use crate::output::plain;
 
 /// Reads a file of at most [`MAX_PROOF_BYTES`].
 pub(super) fn read(file: &Path) -> Result<Vec<u8>> {

@@ -6,6 +6,11 @@ use std::{
 };
 
 use alloy::primitives::{B256, Bytes, U256, keccak256};
+use ande_client::{
+    amount::{format_tokens, parse_tokens},
+    send::{Call, refused},
+    text::{note, plain},
+};
 use ande_contracts::{
     AndeSequencerCoordinator::{self, ForcedEnqueued},
     AndeSponsor,
@@ -25,10 +30,9 @@ use super::{
     verify::rejection,
 };
 use crate::{
-    amount::{format_tokens, parse_tokens},
     commands::bridge::{Payer, poll_again},
-    output::{BadNews, Output, note, plain},
-    send::{Call, SendMode, Step, describe, refused},
+    output::{BadNews, Output},
+    sender::{SendMode, Step, describe},
 };
 
 /// The default payment exceeds the current fee by this part (1 / n), which covers about six

@@ -6,6 +6,7 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     rpc::types::Header,
 };
+use ande_client::{address::parse_address, provider::provider, send::refused};
 use ande_contracts::{
     AndeSequencerCoordinator, AndeSponsor::AndeSponsorInstance, committee, quorum_fraction,
 };
@@ -14,11 +15,7 @@ use ande_primitives::{Committee, Domain, Epoch, Era};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
-use crate::{
-    address::parse_address,
-    deployment::{ChainArgs, Deployment, provider},
-    send::refused,
-};
+use crate::deployment::{ChainArgs, Deployment};
 
 /// Selects a chain and its sponsor contract.
 #[derive(Debug, Args)]

@@ -11,6 +11,7 @@ use alloy::{
     primitives::Bytes,
     rpc::types::{EIP1186AccountProofResponse, Header as RpcHeader},
 };
+use ande_client::text::note;
 use ande_delay::{ChainFacts, Delay, DelayProof, PROOF_VERSION, ProofError, is_enough};
 use ande_primitives::{
     Canonical as _, CommitSignature, Header, MAX_COMMITTEE, SignedAcceptance, Vote,
@@ -29,7 +30,7 @@ use super::{
     transaction::{self, Named},
     verify::describe,
 };
-use crate::output::{Output, note};
+use crate::output::Output;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of polls of the user's node, after which the validators are polled in turn with it.

@@ -7,6 +7,7 @@ use std::{
 };
 
 use alloy::primitives::{B256, Bytes};
+use ande_client::text::{note, plain, table};
 use ande_delay::is_enough;
 use ande_forks::date;
 use ande_primitives::{Committee, Domain, Era, MAX_COMMITTEE, SignedAcceptance};
@@ -22,7 +23,7 @@ use super::{
     sources::{Source, SourceArgs, Sources},
     transaction::{self, Named, Signed},
 };
-use crate::output::{BadNews, Output, note, plain, table};
+use crate::output::{BadNews, Output};
 
 /// Number of times that the nodes are asked. Gossip needs a moment to reach every validator.
 const ATTEMPTS: usize = 3;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use alloy::primitives::{B256, Bytes, keccak256};
+use ande_client::text::{note, plain};
 use clap::Args;
 use eyre::{ContextCompat as _, Result, eyre};
 use futures::future::join_all;
@@ -15,10 +16,7 @@ use super::{
     l1::L1,
     transaction::{Named, Signed},
 };
-use crate::{
-    nodes::{ask_registered, call_node},
-    output::{note, plain},
-};
+use crate::nodes::{ask_registered, call_node};
 
 /// Timeout for a node's response. A node itself waits two seconds for the other validators.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);

@@ -3,6 +3,7 @@
 use std::{fmt::Write as _, time::Duration};
 
 use alloy::primitives::B256;
+use ande_client::text::plain;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use humantime::parse_duration;
@@ -10,7 +11,7 @@ use reqwest::StatusCode;
 use serde_json::Value;
 use url::Url;
 
-use crate::output::{Output, plain};
+use crate::output::Output;
 
 #[derive(Debug, Args)]
 pub(super) struct StatusArgs {

@@ -7,9 +7,13 @@ use alloy::{
     primitives::{Address, B256},
     providers::Provider as _,
 };
+use ande_client::{
+    send::refused,
+    text::{note, plain},
+};
 use ande_config::NodeConfig;
-use ande_devnet::is_loopback;
 use ande_haproxy::{Backend, Trust};
+use ande_http_client::is_loopback;
 use ande_l1::L1Client;
 use clap::Args;
 use eyre::{Result, WrapErr as _, bail, ensure};
@@ -20,8 +24,6 @@ use crate::{
     config_file::local_url,
     deployment::{ChainArgs, check_node_starts},
     nodes::{Fitness, Role, ask_one, direct_client},
-    output::{note, plain},
-    send::refused,
     validators::{RegisteredValidator, list},
     voting_key,
 };

@@ -9,6 +9,7 @@ mod sweep;
 use std::path::PathBuf;
 
 use alloy::primitives::{Address, B256, U256};
+use ande_client::{address::parse_address, amount::parse_tokens, text::note};
 use clap::{Args, Subcommand};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
@@ -21,11 +22,9 @@ use self::{
     sweep::SweepArgs,
 };
 use crate::{
-    address::parse_address,
-    amount::parse_tokens,
     deployment::ChainArgs,
-    output::{Output, note},
-    send::{Step, describe},
+    output::Output,
+    sender::{Step, describe},
     validators::{RegisteredValidator, list, rows},
 };
 

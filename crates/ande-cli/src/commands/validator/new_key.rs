@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use ande_client::text::note;
 use ande_keys::{guard_beside, read_validator_key};
 use ande_primitives::Domain;
 use ande_signing::StatementSigner;
@@ -9,7 +10,7 @@ use ande_slashing_protection::GuardedSigner;
 use clap::Args;
 use eyre::{ContextCompat as _, Result};
 
-use crate::{config_file::ConfigFile, output::note, voting_key};
+use crate::{config_file::ConfigFile, voting_key};
 
 #[derive(Debug, Args)]
 #[group(required = true, multiple = false)]

@@ -8,6 +8,11 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
+use ande_client::{
+    amount::format_tokens,
+    send::{Call, refused},
+    text::note,
+};
 use ande_contracts::{AndeConsensus, AndeToken};
 use ande_forks::date;
 use ande_l1::is_development_chain_id;
@@ -18,12 +23,10 @@ use eyre::{ContextCompat as _, Result, ensure};
 
 use super::new_key::NewKey;
 use crate::{
-    amount::format_tokens,
     consent::sign_consent,
     deployment::{ChainArgs, Deployment, signer},
-    output::note,
     password::Password,
-    send::{Call, SendMode, Sender, refused},
+    sender::{SendMode, Sender},
     validators::{RegisteredValidator, find},
     voting_key,
 };

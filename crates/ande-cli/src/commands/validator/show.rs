@@ -1,6 +1,7 @@
 //! `ande validator show`: a validator's registration, and its figures of rule F14.
 
 use alloy::primitives::Address;
+use ande_client::{send::refused, text::note};
 use ande_rpc::ValidatorFees;
 use clap::Args;
 use eyre::Result;
@@ -10,8 +11,7 @@ use crate::{
     commands::fees::validator_lines,
     deployment::ChainArgs,
     nodes::{NodeArgs, ask_fees},
-    output::{Output, note},
-    send::refused,
+    output::Output,
     validators::{RegisteredValidator, find},
 };
 

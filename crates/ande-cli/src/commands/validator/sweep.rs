@@ -11,6 +11,13 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolCall as _,
 };
+use ande_client::{
+    address::parse_address,
+    amount::format_tokens,
+    pending_transaction::PendingTransaction,
+    provider::provider,
+    send::{Call, refused, send},
+};
 use ande_fees::{AndeFees, FUND};
 use ande_primitives::Domain;
 use ande_signing::{L1Transaction, Statement, StatementSigner};
@@ -20,14 +27,7 @@ use serde_json::json;
 use url::Url;
 
 use crate::{
-    address::parse_address,
-    amount::format_tokens,
-    commands::bridge::Payer,
-    config_file::local_url,
-    deployment::{ChainArgs, provider},
-    output::Output,
-    pending_transaction::PendingTransaction,
-    send::{Call, refused, send},
+    commands::bridge::Payer, config_file::local_url, deployment::ChainArgs, output::Output,
     voting_key,
 };
 

@@ -6,7 +6,7 @@ use alloy::{
     consensus::{TrieAccount, proofs::state_root_unhashed},
     primitives::Address,
 };
-use ande_devnet::wei;
+use ande_client::amount::wei;
 use axum::{Router, routing::get};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;

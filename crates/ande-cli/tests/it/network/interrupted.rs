@@ -8,7 +8,8 @@ use alloy::{
     eips::eip2718::Decodable2718 as _,
     primitives::{Bytes, U256},
 };
-use ande_devnet::{CREATE2_FACTORY, wei};
+use ande_client::amount::wei;
+use ande_contracts::CREATE2_FACTORY;
 use ande_l1::test_support::{eventually, install_predeploys};
 use axum::{Json, Router, routing::post};
 use serde_json::{Value, json};

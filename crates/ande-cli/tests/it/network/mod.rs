@@ -15,7 +15,7 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _, ProviderBuilder},
 };
-use ande_devnet::wei;
+use ande_client::amount::wei;
 use ande_l1::test_support::{Anvil, L1_CHAIN_ID};
 use serde_json::{Value, json};
 use tempfile::TempDir;

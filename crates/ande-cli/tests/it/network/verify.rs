@@ -8,8 +8,9 @@ use alloy::{
     sol,
     sol_types::SolCall as _,
 };
+use ande_client::amount::wei;
 use ande_contracts::{AndeBridge, AndeConsensus, AndeSponsor, AndeToken};
-use ande_devnet::{repository_root, wei};
+use ande_devnet::repository_root;
 use ande_execution::EvmGenesis;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use ande_devnet::wei;
+use ande_client::amount::wei;
 use serde_json::json;
 
 use super::{ATTESTER, GUARDIAN, L1, MULTISIG, Team, assert_contains, validators};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy::{eips::BlockId, primitives::U256, providers::Provider as _};
-use ande_devnet::{wait_until, wei};
+use ande_client::{amount::wei, wait::wait_until};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -8,8 +8,10 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolError as _,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{AndeBridge, AndeToken};
-use ande_devnet::{Account, BANK_KEY, Fork, LOCAL_GAS_LIMIT, empty_genesis, fund, wait_until, wei};
+use ande_deploy::genesis::{LOCAL_GAS_LIMIT, empty_genesis};
+use ande_devnet::{Account, BANK_KEY, Fork, fund};
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{Result, ensure};
 

@@ -11,10 +11,11 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolCall,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{
     AndeBridge, AndeGate, AndeToken, AndeTokenBridge, AndeTokenFactory, AndeTokenGate,
 };
-use ande_devnet::{Account, fund, wait_until, wei};
+use ande_devnet::{Account, fund};
 use ande_execution::GATE;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

@@ -8,11 +8,12 @@ use alloy::{
     signers::SignerSync as _,
     sol_types::{SolCall, SolError as _, SolValue as _},
 };
+use ande_client::wait::wait_until;
 use ande_contracts::{
     AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator, Reverted,
     da_pointer_to_sol,
 };
-use ande_devnet::{L2_CHAIN_ID, wait_until};
+use ande_deploy::genesis::L2_CHAIN_ID;
 use ande_primitives::DaPointer;
 use ande_testkit::TestCluster;
 use eyre::{Result, ensure};

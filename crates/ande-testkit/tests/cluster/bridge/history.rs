@@ -7,8 +7,9 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolCall as _,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{AndeGate, AndeSequencerCoordinator};
-use ande_devnet::{cli_binary, wait_until, wei};
+use ande_devnet::cli_binary;
 use ande_execution::state::BLOCK_HASHES;
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, run_program};

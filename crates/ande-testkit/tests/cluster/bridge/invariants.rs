@@ -3,8 +3,9 @@
 use std::io::Write as _;
 
 use alloy::{primitives::U256, providers::Provider as _, rpc::types::Log};
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{AndeRewards, AndeToken};
-use ande_devnet::{Account, BANK_KEY, cli_binary, fund, wait_until, wei};
+use ande_devnet::{Account, BANK_KEY, cli_binary, fund};
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};

@@ -7,8 +7,9 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolCall as _,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::AndeGate;
-use ande_devnet::{L2_CHAIN_ID, wait_until, wei};
+use ande_deploy::genesis::L2_CHAIN_ID;
 use ande_primitives::{ForcedTransaction, forced_accumulator};
 use ande_store::{ChainIdentity, Store};
 use ande_testkit::{Plan, TestCluster};

@@ -15,8 +15,9 @@ use alloy::{
     primitives::{Address, U256},
     providers::DynProvider,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
-use ande_devnet::{Account, BridgeContracts, wait_until, wei};
+use ande_devnet::{Account, BridgeContracts};
 use ande_execution::GATE;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

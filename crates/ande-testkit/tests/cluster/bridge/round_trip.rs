@@ -1,8 +1,9 @@
 //! A deposit and a withdrawal, in two halves, so that a test can do other work during the delay.
 
 use alloy::providers::Provider as _;
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::AndeGate;
-use ande_devnet::{Account, wait_until, wei};
+use ande_devnet::Account;
 use ande_execution::GATE;
 use ande_testkit::TestCluster;
 use eyre::{Result, ensure};

@@ -5,8 +5,8 @@ use alloy::{
     primitives::{Address, U256, utils::parse_ether},
     providers::Provider as _,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::AndeToken;
-use ande_devnet::{wait_until, wei};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;

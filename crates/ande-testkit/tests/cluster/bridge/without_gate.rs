@@ -5,8 +5,9 @@ use alloy::{
     providers::{Provider as _, ProviderBuilder},
     signers::local::PrivateKeySigner,
 };
+use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::AndeGate;
-use ande_devnet::{account_key, wait_until, wei};
+use ande_deploy::genesis::account_key;
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};

@@ -10,11 +10,11 @@ use alloy::{
     providers::Provider as _,
     signers::local::PrivateKeySigner,
 };
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_contracts::AndeSponsor;
 use ande_delay::DelayProof;
-use ande_devnet::{
-    Account, L2_CHAIN_ID, Rpc, SignedTransaction, Wallet, local_sponsor, wait_until,
-};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::{Account, SignedTransaction, Wallet, local_sponsor};
 use ande_primitives::SignedAcceptance;
 use ande_testkit::{Plan, TestCluster, json_in};
 use eyre::{ContextCompat as _, Result, ensure};

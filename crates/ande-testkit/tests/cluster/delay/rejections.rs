@@ -9,7 +9,8 @@ use alloy::{
 };
 use ande_contracts::{AndeSponsor, Reverted};
 use ande_delay::{DelayProof, MAX_PROOF_BYTES};
-use ande_devnet::{L2_CHAIN_ID, local_sponsor};
+use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::local_sponsor;
 use ande_primitives::{CommitSignature, Domain, SignedAcceptance, ValidatorKey};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};

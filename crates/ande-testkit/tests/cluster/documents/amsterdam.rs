@@ -11,11 +11,12 @@ use std::{
 
 use alloy::primitives::{Address, B256};
 use ande_batcher::{BatcherConfig, Ledger, ReportReader};
-use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
-use ande_devnet::{
-    Account, BANK_KEY, CREATE2_FACTORY, CREATE2_FACTORY_CODE, Executor, L2_CHAIN_ID, Launch,
-    OnOrphan, Process, in_path, wait_until, write_genesis,
+use ande_client::wait::wait_until;
+use ande_contracts::{
+    AndeConsensus, AndeSequencerCoordinator, CREATE2_FACTORY, CREATE2_FACTORY_CODE,
 };
+use ande_deploy::genesis::{Executor, L2_CHAIN_ID, write_genesis};
+use ande_devnet::{Account, BANK_KEY, Launch, OnOrphan, Process, in_path};
 use ande_fees::{Cursor, FeeParams, FeeSchedule};
 use ande_l1::{BridgeView, Coordinators, L1Client, L1View};
 use ande_store::{ChainIdentity, Store};

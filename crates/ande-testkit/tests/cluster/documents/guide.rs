@@ -7,7 +7,8 @@ use std::{
 };
 
 use alloy::primitives::Address;
-use ande_devnet::{Account, ClusterConfig, L2_CHAIN_ID, NodeKeys, fund};
+use ande_deploy::{genesis::L2_CHAIN_ID, nodes::keys::NodeKeys};
+use ande_devnet::{Account, ClusterConfig, fund};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, WrapErr as _, ensure};
 
@@ -48,7 +49,7 @@ pub(super) fn variables(network: &Network) -> Result<BTreeMap<String, String>> {
     set("L1_CHAIN_ID", network.l1_chain_id.to_string());
     set("CONSENSUS", network.consensus.to_string());
     set("COORDINATOR", network.coordinator.to_string());
-    set("GENESIS", ande_devnet::genesis_file(&network.dir).display().to_string());
+    set("GENESIS", ande_deploy::genesis::genesis_file(&network.dir).display().to_string());
     set("L2_CHAIN_ID", L2_CHAIN_ID.to_string());
     for (name, key) in [("RPC", "ANDE_RPC__LISTEN"), ("OPS", "ANDE_OPS__LISTEN")] {
         let address = format!("127.0.0.1:{}", ande_test_ports::reserve()?);

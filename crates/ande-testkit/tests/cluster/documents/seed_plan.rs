@@ -4,7 +4,8 @@
 use std::{collections::BTreeMap, fs};
 
 use alloy::{hex, primitives::keccak256, signers::local::PrivateKeySigner};
-use ande_devnet::{Account, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::Account;
 use ande_testkit::{Monitoring, Plan, TestCluster};
 use eyre::{Result, ensure};
 

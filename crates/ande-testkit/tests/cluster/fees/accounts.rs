@@ -8,10 +8,11 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolCall as _,
 };
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_contracts::{
     AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator,
 };
-use ande_devnet::{Node, Rpc, wait_until};
+use ande_devnet::Node;
 use ande_fees::{AndeFees, FeeParams};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};

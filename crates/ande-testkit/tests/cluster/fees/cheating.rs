@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use alloy::{primitives::U256, rpc::types::TransactionReceipt};
-use ande_devnet::{account_key, wait_until};
+use ande_client::wait::wait_until;
+use ande_deploy::genesis::account_key;
 use ande_fees::AndeFees;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

@@ -5,7 +5,7 @@ use alloy::{
     rpc::types::Log,
     sol_types::{SolCall, SolEvent as _},
 };
-use ande_devnet::{Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_fees::{AndeFees, FUND};
 use ande_testkit::wait_rising;
 use eyre::{ContextCompat as _, Result, ensure};

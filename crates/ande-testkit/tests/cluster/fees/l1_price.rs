@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy::primitives::U128;
-use ande_devnet::{Rpc, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_testkit::TestCluster;
 use eyre::Result;
 use serde_json::{Value, json};

@@ -3,7 +3,9 @@
 use std::fs;
 
 use alloy::primitives::{Address, U256};
-use ande_devnet::{Node, VALIDATOR_KEY_FILE, cli_binary, wei};
+use ande_client::amount::wei;
+use ande_devnet::{Node, cli_binary};
+use ande_keys::VALIDATOR_KEY_FILE;
 use ande_testkit::{TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

@@ -2,8 +2,9 @@
 //! may delay it.
 
 use alloy::{primitives::U256, providers::DynProvider};
+use ande_client::{amount::wei, rpc::Rpc, wait::wait_until};
 use ande_contracts::AndeBridge::AndeBridgeInstance;
-use ande_devnet::{BridgeContracts, Node, Rpc, wait_until, wei};
+use ande_devnet::{BridgeContracts, Node};
 use ande_fees::{AndeFees, FUND};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

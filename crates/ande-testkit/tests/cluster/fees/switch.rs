@@ -3,7 +3,8 @@
 use std::{fs, path::Path};
 
 use alloy::{primitives::Address, rpc::types::Header};
-use ande_devnet::{Rpc, genesis_file, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::genesis::genesis_file;
 use ande_fees::{AndeFees, FUND, FeeParams};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};

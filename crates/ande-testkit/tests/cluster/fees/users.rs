@@ -8,7 +8,12 @@ use alloy::{
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
 };
-use ande_devnet::{L2_CHAIN_ID, Rpc, RpcError, SignedTransaction, account_key, sign, wait_until};
+use ande_client::{
+    rpc::{Rpc, RpcError},
+    wait::wait_until,
+};
+use ande_deploy::genesis::{L2_CHAIN_ID, account_key};
+use ande_devnet::{SignedTransaction, sign};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use futures::future::try_join_all;

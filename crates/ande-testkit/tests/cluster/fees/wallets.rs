@@ -5,7 +5,9 @@ use alloy::{
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
 };
-use ande_devnet::{Rpc, account_key, in_path, repository_root, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::genesis::account_key;
+use ande_devnet::{in_path, repository_root};
 use ande_testkit::{Plan, TestCluster, cast, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use futures::future::try_join_all;

@@ -6,7 +6,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use ande_devnet::{Launch, OnOrphan, Process, cli_binary, in_path, repository_root, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Launch, OnOrphan, Process, cli_binary, in_path, repository_root};
 use ande_test_ports::reserve;
 use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::{Certificate, Client, Method};

@@ -13,7 +13,8 @@ use std::{
     time::Duration,
 };
 
-use ande_devnet::{Process, cli_binary, in_path, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Process, cli_binary, in_path};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use reqwest::{Client, Method};

@@ -9,7 +9,12 @@ mod values;
 use std::{fs, time::Duration};
 
 use alloy::primitives::Address;
-use ande_devnet::{L2_CHAIN_ID, NodeKeys, Rpc, Wallet, account_key, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_deploy::{
+    genesis::{L2_CHAIN_ID, account_key},
+    nodes::keys::NodeKeys,
+};
+use ande_devnet::Wallet;
 use ande_testkit::{ChainApi, json_in};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_monitoring::{ALERTS, RECORDINGS};
 use eyre::{Result, ensure};
 use reqwest::Method;

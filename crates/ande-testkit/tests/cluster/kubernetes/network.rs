@@ -4,9 +4,12 @@ use std::{fs, path::Path};
 
 use alloy::primitives::utils::parse_ether;
 use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
+use ande_deploy::{
+    genesis::{Executor, L2_CHAIN_ID, genesis_file, write_genesis},
+    nodes::keys::NodeKeys,
+};
 use ande_devnet::{
-    Account, Anvil, DeployPlan, Executor, L1_CHAIN_ID, L2_CHAIN_ID, Mode, NodeKeys, OnOrphan,
-    deploy, fund, genesis_file, register, write_genesis,
+    Account, Anvil, DeployPlan, L1_CHAIN_ID, Mode, OnOrphan, deploy, fund, register,
 };
 use eyre::Result;
 use tokio::{

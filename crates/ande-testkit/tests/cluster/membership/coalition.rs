@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{Result, ensure};
 

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use alloy::providers::Provider as _;
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use ande_client::wait::wait_until;
 use ande_contracts::AndeToken;
-use ande_devnet::wait_until;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

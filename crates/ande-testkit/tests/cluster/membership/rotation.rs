@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use ande_devnet::{Account, wei};
+use ande_client::amount::wei;
+use ande_devnet::Account;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -11,7 +11,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Monitoring, Plan, TestCluster};
 use eyre::{Result, WrapErr as _, ensure};
 

@@ -3,7 +3,7 @@
 use std::{convert::Infallible, time::Duration};
 
 use alloy::{eips::BlockId, providers::Provider as _};
-use ande_devnet::wait_until;
+use ande_client::wait::wait_until;
 use ande_testkit::{Monitoring, TestCluster};
 use eyre::{ContextCompat as _, Result};
 use rustix::process::{Pid, Signal, kill_process};

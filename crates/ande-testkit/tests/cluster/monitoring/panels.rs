@@ -3,8 +3,9 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use alloy::providers::{Provider as _, ProviderBuilder, WsConnect};
+use ande_client::wait::wait_until;
 use ande_devnet::{
-    LOAD_SENDERS, Load, LoadPlan, cli_binary, foundry_binary, in_path, repository_root, wait_until,
+    LOAD_SENDERS, Load, LoadPlan, cli_binary, foundry_binary, in_path, repository_root,
 };
 use ande_l1::test_support::Liar;
 use ande_testkit::{Monitoring, Plan, TestCluster, run_program};

@@ -8,9 +8,8 @@ mod standby;
 use std::{fs, path::PathBuf, time::Duration};
 
 use alloy::primitives::{Address, utils::parse_ether};
-use ande_devnet::{
-    Account, Launch, OnOrphan, Process, cli_binary, in_path, signer_binary, wait_until,
-};
+use ande_client::wait::wait_until;
+use ande_devnet::{Account, Launch, OnOrphan, Process, cli_binary, in_path, signer_binary};
 use ande_testkit::{ChainApi, TestCluster, json_in, run_program};
 use eyre::{ContextCompat as _, Result};
 use serde_json::Value;

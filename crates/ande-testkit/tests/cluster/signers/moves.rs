@@ -3,7 +3,8 @@
 use std::{collections::BTreeMap, fs};
 
 use alloy::{eips::BlockId, primitives::utils::parse_ether, providers::Provider as _};
-use ande_devnet::{Account, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::Account;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 

@@ -3,7 +3,8 @@
 use std::fs;
 
 use alloy::{primitives::U256, providers::Provider as _};
-use ande_devnet::{in_path, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::in_path;
 use ande_l1::ValidatorStatus;
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};

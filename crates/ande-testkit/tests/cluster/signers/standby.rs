@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ande_devnet::{Launch, Load, LoadPlan, OnOrphan, Process, Rpc, in_path, wait_until};
+use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_devnet::{Launch, Load, LoadPlan, OnOrphan, Process, in_path};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng};

@@ -1,7 +1,10 @@
 //! Lists what the bridge holds: ether, and the token of each pair.
 
-use alloy::primitives::{Address, Bytes, U256};
-use alloy::sol_types::SolValue as _;
+use alloy::{
+    primitives::{Address, Bytes, U256},
+    sol_types::SolValue as _,
+};
+use ande_client::amount::format_tokens;
 use ande_contracts::{AndeBridge, AndeTokenBridge, AndeTokenFactory};
 use eyre::Result;
 use serde::Serialize;
@@ -10,7 +13,6 @@ use super::{
     super::{l1_bridge::L1Bridge, token::Unit, withdrawal_status::Message},
     report::{Progress, Report},
 };
-use crate::amount::format_tokens;
 
 /// Ether or a token.
 #[derive(Clone, Debug, Serialize)]

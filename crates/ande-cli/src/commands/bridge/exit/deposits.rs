@@ -7,6 +7,7 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
+use ande_client::send::Call;
 use ande_contracts::{
     AndeBridge::{self, MessageSent, Sent},
     AndeExit,
@@ -24,7 +25,6 @@ use super::{
     rollup::SlotProof,
     search::{Search, mapping_slot},
 };
-use crate::send::Call;
 
 /// Storage slot of `AndeGate` with `arrived` in its lowest 64 bits and `undelivered` in the next.
 const COUNTERS_SLOT: B256 = B256::with_last_byte(3);

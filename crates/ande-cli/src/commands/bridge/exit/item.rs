@@ -5,14 +5,14 @@ use alloy::{
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
 };
+use ande_client::{
+    send::{Call, send},
+    text::note,
+};
 use ande_contracts::AndeBridge;
 use serde::{Serialize, Serializer};
 
 use super::{super::l1_bridge::L1Bridge, assets::Asset};
-use crate::{
-    output::note,
-    send::{Call, send},
-};
 
 #[derive(Clone, Copy, Serialize)]
 #[serde(rename_all = "snake_case", tag = "kind", content = "number")]

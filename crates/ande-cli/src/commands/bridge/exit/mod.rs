@@ -11,6 +11,7 @@ mod withdrawals;
 use std::path::PathBuf;
 
 use alloy::primitives::Address;
+use ande_client::{address::parse_address, text::note};
 use ande_contracts::AndeBridge;
 use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
@@ -20,10 +21,7 @@ use super::{
     l1_bridge::{Ending, L1Bridge, Target},
     payer::Payer,
 };
-use crate::{
-    address::parse_address,
-    output::{BadNews, Output, note},
-};
+use crate::output::{BadNews, Output};
 
 #[derive(Debug, Args)]
 #[command(after_help = "Pays an account's ether, tokens, unclaimed withdrawals, debts and \

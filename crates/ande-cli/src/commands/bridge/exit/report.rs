@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256, U256};
+use ande_client::text::{note, printable, table};
 use eyre::Result;
 use serde::Serialize;
 
@@ -11,7 +12,6 @@ use super::{
     assets::Asset,
     item::{Item, Status, decimal},
 };
-use crate::output::{note, printable, table};
 
 /// Interval between progress notes.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);

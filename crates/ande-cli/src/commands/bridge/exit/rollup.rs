@@ -10,6 +10,7 @@ use alloy::{
     sol_types::SolCall,
     transports::{TransportError, TransportResult},
 };
+use ande_client::{provider::provider, text::note};
 use ande_config::NodeConfig;
 use ande_contracts::AndeGate;
 use ande_execution::GATE;
@@ -26,7 +27,7 @@ use super::super::{
     l1_bridge::Ending,
     withdrawal_status::{Message, Withdrawal},
 };
-use crate::{commands::restore::reporter, deployment::provider, output::note};
+use crate::commands::restore::reporter;
 
 /// The remedy that works whatever the nodes have kept.
 pub(super) const FROM_L1: &str = "rebuild the chain from L1 with `--config node.toml --from-l1 DIR` \

@@ -5,6 +5,7 @@ use alloy::{
     rpc::types::EIP1186AccountProofResponse as Proof,
     sol_types::SolValue as _,
 };
+use ande_client::send::Call;
 use ande_contracts::{AndeBridge, AndeExit};
 use ande_execution::COURIER;
 use eyre::Result;
@@ -15,7 +16,6 @@ use super::{
     item::{Item, Kind, Status},
     rollup::Rollup,
 };
-use crate::send::Call;
 
 /// Storage slot of the balances in `AndeTokenGate`.
 const BALANCES_SLOT: u64 = 0;

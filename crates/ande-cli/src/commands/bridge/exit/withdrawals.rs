@@ -1,6 +1,7 @@
 //! Finds the unclaimed withdrawals from or to an account.
 
 use alloy::primitives::B256;
+use ande_client::send::Call;
 use ande_contracts::{AndeBridge, AndeExit, AndeGate};
 use ande_execution::GATE;
 use eyre::{Result, ensure};
@@ -15,7 +16,6 @@ use super::{
     rollup::{FROM_L1, Rollup, SlotProof},
     search::Search,
 };
-use crate::send::Call;
 
 /// Storage slot of the message root in `AndeGate`.
 const ROOT_SLOT: B256 = B256::with_last_byte(1);

@@ -13,7 +13,7 @@ use super::{Settle, profile::Profile};
 use crate::{
     commands::validator::owner::Owner,
     deployment::{Deployment, signer},
-    send::Sender,
+    sender::Sender,
     voting_key,
 };
 
@@ -97,7 +97,7 @@ impl Settle {
         consensus: Address,
         latest: u64,
     ) -> Result<(Contracts, u64)> {
-        let provider = crate::deployment::provider(&self.l1_rpc)?;
+        let provider = ande_client::provider::provider(&self.l1_rpc)?;
         let contract = AndeConsensus::new(consensus, &provider);
         let coordinator = contract.coordinator().call().await;
         let coordinator = coordinator
@@ -157,7 +157,7 @@ impl Settle {
                 voting_key::local(config, remedy)?
             }
         };
-        let l1 = crate::deployment::provider(&self.l1_rpc)?;
+        let l1 = ande_client::provider::provider(&self.l1_rpc)?;
         let consensus = AndeConsensus::new(contracts.consensus, l1);
         let stake = U256::from(consensus.config().call().await?.minStake);
         let owner = Owner {

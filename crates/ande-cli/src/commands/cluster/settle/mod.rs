@@ -16,6 +16,7 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
+use ande_client::{address::parse_address, amount::parse_tokens, send::refused, text::note};
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
 use ande_devnet::{Account, Contracts};
@@ -38,14 +39,11 @@ use super::{
     readiness::require_fit,
 };
 use crate::{
-    address::parse_address,
-    amount::parse_tokens,
     config_file::ConfigFile,
     deployment::{check_node_starts, signer},
     nodes::Role,
-    output::{Output, note},
+    output::Output,
     password::Password,
-    send::refused,
     voting_key,
 };
 
@@ -178,7 +176,7 @@ impl Settle {
         if let Some(owner) = &owner {
             self.equip(&last, owner, &contracts).await?;
         }
-        let l1 = crate::deployment::provider(&self.l1_rpc)?;
+        let l1 = ande_client::provider::provider(&self.l1_rpc)?;
         self.register(&config, &last, &contracts, profile).await?;
         let chain_id = l1.get_chain_id().await?;
         self.write(&config, &contracts, chain_id, first)?;
@@ -243,7 +241,8 @@ impl Settle {
 
     /// Returns the signers of the members that are registered.
     async fn registered(&self, last: &ClusterConfig, consensus: Address) -> Result<Vec<Address>> {
-        let consensus = AndeConsensus::new(consensus, crate::deployment::provider(&self.l1_rpc)?);
+        let consensus =
+            AndeConsensus::new(consensus, ande_client::provider::provider(&self.l1_rpc)?);
         let mut registered = Vec::new();
         for member in &last.members {
             let id = consensus.idOfSigner(member.signer).call().await.map_err(refused)?;
@@ -259,7 +258,7 @@ impl Settle {
     /// Rejects a wrong L1, a wrong owner key, and epochs that are too short for L1. The contracts fix the epoch length
     /// permanently, and with short epochs nodes stall in every epoch or do not start.
     async fn check_l1(&self, config: &NodeConfig) -> Result<()> {
-        let chain_id = crate::deployment::provider(&self.l1_rpc)?.get_chain_id().await;
+        let chain_id = ande_client::provider::provider(&self.l1_rpc)?.get_chain_id().await;
         let chain_id = chain_id.wrap_err("the L1 endpoint does not respond")?;
         ensure!(
             chain_id != config.chain.l2_chain_id,

@@ -3,12 +3,13 @@
 use std::{collections::BTreeSet, time::Duration};
 
 use alloy::primitives::Address;
+use ande_client::provider::provider;
 use ande_devnet::{Account, Contracts, DeployPlan};
 use eyre::{Context as _, Result, ensure};
 use humantime::format_duration;
 use url::Url;
 
-use crate::{commands::network::running_chain, deployment::provider};
+use crate::commands::network::running_chain;
 
 const DAY: Duration = Duration::from_secs(86_400);
 /// Time for the first batch to be cut, signed and included once the contracts have taken over.
@@ -98,9 +99,9 @@ impl Profile {
 #[cfg(test)]
 mod tests {
     use alloy::{primitives::B256, signers::local::PrivateKeySigner};
+    use ande_client::amount::wei;
     use ande_config::Mode;
     use ande_contracts::AndeConsensus;
-    use ande_devnet::wei;
     use ande_l1::test_support::Anvil;
 
     use super::*;

@@ -4,6 +4,7 @@ mod state;
 
 use std::{collections::BTreeSet, fmt::Write as _, path::PathBuf};
 
+use ande_client::text::{note, plain};
 use ande_config::NetworkFile;
 use clap::Args;
 use eyre::Result;
@@ -20,7 +21,7 @@ use super::{
     source::Source,
     spec::Spec,
 };
-use crate::output::{BadNews, Output, note, plain};
+use crate::output::{BadNews, Output};
 
 /// The arguments of `ande network verify`.
 #[derive(Debug, Args)]

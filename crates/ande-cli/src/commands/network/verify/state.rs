@@ -7,6 +7,7 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent,
 };
+use ande_client::text::plain;
 use ande_contracts::{
     AndeAttesters, AndeBridge,
     AndeConsensus::{self, AllowedSet, ConsensusConfig, ParamUpdated, ParamsEffective},
@@ -15,14 +16,11 @@ use ande_l1::LogSpan;
 use eyre::Result;
 
 use super::Findings;
-use crate::{
-    commands::network::{
-        contracts::AndeTimelock::{self, CallScheduled, RoleGranted},
-        l1::L1,
-        launch::Launch,
-        steps::executors,
-    },
-    output::plain,
+use crate::commands::network::{
+    contracts::AndeTimelock::{self, CallScheduled, RoleGranted},
+    l1::L1,
+    launch::Launch,
+    steps::executors,
 };
 
 /// Adds each difference to `findings`. The deployment started in `first_block`.

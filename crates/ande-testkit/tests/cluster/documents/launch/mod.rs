@@ -9,7 +9,8 @@ use alloy::{
     primitives::{Address, U256, utils::parse_ether},
     providers::Provider as _,
 };
-use ande_devnet::{Account, Anvil, OnOrphan, wait_until};
+use ande_client::wait::wait_until;
+use ande_devnet::{Account, Anvil, OnOrphan};
 use ande_fees::FUND;
 use ande_l1::{L1Client, test_support::TestBeacon};
 use eyre::{ContextCompat as _, Result, ensure, eyre};

@@ -1,0 +1,1 @@
+//! Reads the state of the bridge for its users.

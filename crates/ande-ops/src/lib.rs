@@ -1,0 +1,1 @@
+//! Diagnoses nodes and chains for their operators.

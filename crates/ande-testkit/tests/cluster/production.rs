@@ -1,0 +1,1 @@
+//! `ande devnet --production`.
