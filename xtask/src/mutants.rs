@@ -331,8 +331,7 @@ mod tests {
             let checked = git.args(["apply", "--check"]).arg(&mutant.patch).current_dir(root());
             assert!(checked.status().unwrap().success(), "{}: does not apply", mutant.name);
             assert!(!mutant.fault.starts_with("---"), "{}: no first line", mutant.name);
-            let patches = |dir| text.contains(&format!("\n--- a/contracts/{dir}/"));
-            assert!(patches("src") || patches("script"), "{}: no source", mutant.name);
+            assert!(text.contains("\n--- a/contracts/src/"), "{}: no source", mutant.name);
             assert!(root().join("contracts/test").join(&mutant.tests).is_file(), "{}", mutant.name);
         }
     }

@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
-import {TimelockController} from "@openzeppelin/contracts/governance/TimelockController.sol";
-
-import {DeployBridge} from "../../script/DeployBridge.s.sol";
 import {Committee} from "../../src/bridge/AndeAttesters.sol";
 import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
 import {AndeLastState} from "../../src/bridge/AndeLastState.sol";
@@ -115,39 +111,10 @@ contract BridgeGuardTest is ExitFixture {
     }
 
     /// R145.
-    function test_G4_deployment_needsAGuardianAShortTimelockAndIndependentAttesters() external {
-        DeployBridge script = new DeployBridge();
-        VM.mockCall(address(consensus), abi.encodeCall(consensus.config, ()), _configWithGenesis());
+    function test_delay_isAtMostSevenDays() external {
         Committee memory members = committee();
-        script.check(consensus, members);
-        address[3] memory dependent = [address(this), GUARDIAN, account(1)];
-        for (uint256 i = 0; i < dependent.length; ++i) {
-            members.keys[1] = dependent[i];
-            _rejects(script, members, "ANDE_ATTESTERS must not contain the owner, the guardian or a validator");
-        }
-        members.keys[1] = address(token);
-        _rejects(script, members, "ANDE_ATTESTERS must be keys, not contracts");
-        members.endpoints = new string[](2);
-        _rejects(script, members, "set ANDE_ATTESTERS, and ANDE_ATTESTER_URLS with one URL for each");
-        consensus.setGuardian(address(0));
-        _rejects(script, members, "CONSENSUS has no guardian: its owner must call setGuardian first");
-        consensus.setGuardian(GUARDIAN);
-        address timelock = address(new TimelockController(14 days + 1, members.keys, members.keys, address(0)));
-        VM.mockCall(address(consensus), abi.encodeCall(Ownable.owner, ()), abi.encode(timelock));
-        _rejects(script, members, "the owner's timelock exceeds 14 days: shorten it with updateDelay");
-        members = committee();
         VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("delay"), 1, 7 days));
         new AndeBridge(address(consensus), 7 days + 1, 1, members, address(0));
-    }
-
-    function _configWithGenesis() private view returns (bytes memory config) {
-        config = abi.encode(consensus.config());
-        config[63] = 0x01;
-    }
-
-    function _rejects(DeployBridge script, Committee memory members, string memory reason) private {
-        VM.expectRevert(abi.encodeWithSelector(DeployBridge.Refused.selector, reason));
-        script.check(consensus, members);
     }
 
     /// R146.

@@ -151,7 +151,7 @@ pub enum DeploymentError {
     },
     /// The bridge that the genesis names is not deployed.
     #[error(
-        "the genesis names the bridge {0}, but no AndeBridge of this consensus contract is at that address; deploy it with DeployBridge.s.sol"
+        "the genesis names the bridge {0}, but no AndeBridge of this consensus contract is at that address; deploy it as docs/chain-owners/deploy-contracts.md#add-a-bridge describes"
     )]
     NoBridge(Address),
     /// The two contracts do not belong together.

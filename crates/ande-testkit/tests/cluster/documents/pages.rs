@@ -64,7 +64,7 @@ const ELSEWHERE: &[&str] = &[
     "docs/cli.md",
 ];
 /// Beginnings of commands that do not run here, and why.
-const LEFT_OUT: [(&str, &str); 20] = [
+const LEFT_OUT: [(&str, &str); 15] = [
     ("cargo xtask", "builds, runs these tests, or goes on until Ctrl-C"),
     ("docker ", "needs images from a registry"),
     ("prometheus", "the tests of `monitoring` start it with the same files on free ports"),
@@ -74,14 +74,6 @@ const LEFT_OUT: [(&str, &str); 20] = [
     ("forge test", "the checks test the contracts before these tests"),
     ("FOUNDRY_PROFILE=ci forge test", "the checks test the contracts before these tests"),
     ("forge fmt", "the checks look at the format before these tests"),
-    (
-        "forge script script/DeployMainnet.s.sol",
-        "takes 48 hours; `contracts/test/unit/Deployment.t.sol` runs it",
-    ),
-    ("export ANDE_", "has placeholders"),
-    ("BRIDGE=$(cast compute-address", "`bridge::documented` runs it"),
-    ("ande bridge genesis", "`bridge::documented` runs it"),
-    ("forge script contracts/script/DeployBridge.s.sol", "`bridge::documented` runs it"),
     ("ande network", "`documents::launch` runs these commands"),
     ("ande pause", "the tests of `modes` pause nodes"),
     ("ande cluster", "`cluster_changes` changes members"),
@@ -89,6 +81,8 @@ const LEFT_OUT: [(&str, &str); 20] = [
     ("ande payloads", "goes on until Ctrl-C; the tests of `payloads` run it"),
     ("cast call $CONSENSUS 'proposerAt", "answers from three validators on; see `seed_plan`"),
 ];
+/// The beginning of the block that deploys a bridge, which `bridge::documented` runs.
+const BRIDGE_BLOCK: &str = "address_at()";
 
 /// The blocks for a shell: those that begin with `sh`, and indented ones that are no TOML.
 fn blocks(text: &str) -> Vec<Vec<&str>> {
@@ -120,7 +114,7 @@ fn blocks(text: &str) -> Vec<Vec<&str>> {
 /// Commands with the lines that they go on in, without comments, placeholders and what is left out.
 fn commands(text: &str) -> Vec<String> {
     let mut commands: Vec<String> = Vec::new();
-    for block in blocks(text) {
+    for block in blocks(text).into_iter().filter(|block| !block[0].starts_with(BRIDGE_BLOCK)) {
         let mut goes_on = false;
         for line in block {
             match commands.last_mut() {
