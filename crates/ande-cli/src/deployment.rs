@@ -1,20 +1,12 @@
-//! Selects a chain and connects to its consensus contract.
+//! The flags that select a chain and its consensus contract.
 
 use std::path::PathBuf;
 
-use alloy::{
-    primitives::Address,
-    providers::{DynProvider, Provider as _},
-    signers::local::PrivateKeySigner,
-};
-use ande_client::{provider::provider, send::refused};
+use alloy::primitives::Address;
+use ande_client::deployment::{Deployment, connect};
 use ande_config::{Genesis, NetworkFile, NodeConfig, Overrides};
-use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
 use ande_execution::EvmGenesis;
-use ande_l1::{DeploymentError, Timing, check_timing};
-use ande_node::NodeError;
-use ande_primitives::{Domain, ValidatorKey, with_causes};
-use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+use eyre::{ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
 /// Selects a chain by a node's configuration, or by an L1 endpoint with a network file or a contract
@@ -46,25 +38,6 @@ pub(crate) struct ChainArgs {
     /// Address of the AndeConsensus contract on L1
     #[arg(long, value_name = "ADDRESS", global = true)]
     consensus: Option<Address>,
-}
-
-/// A connection to the consensus contract.
-pub(crate) struct Deployment {
-    pub(crate) url: Url,
-    pub(crate) consensus: AndeConsensusInstance<DynProvider>,
-}
-
-impl Deployment {
-    /// Returns the signing domain of the contract.
-    pub(crate) async fn domain(&self) -> Result<Domain> {
-        let consensus = &self.consensus;
-        let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
-        let l1_chain_id = consensus.provider().get_chain_id().await?;
-        let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
-        let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
-        ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
-        Ok(domain)
-    }
 }
 
 impl ChainArgs {
@@ -185,102 +158,5 @@ impl ChainArgs {
             .or(consensus)
             .wrap_err("no contract address: pass --config or --consensus, or --network")?;
         connect(url, address, chain_id).await
-    }
-}
-
-async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
-    let provider = provider(&url)?;
-    let got = provider.get_chain_id().await;
-    let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
-    // A deployer gets the same addresses on every chain, so check the chain ID.
-    if let Some(wanted) = chain_id {
-        ensure!(
-            got == wanted,
-            "l1.chain_id is {wanted}, but {url} serves chain {got}; check --l1-rpc and \
-             CONSENSUS_RPC_URL"
-        );
-    }
-    let code = provider.get_code_at(address).await?;
-    ensure!(!code.is_empty(), "there is no contract at {address} on the chain at {url}");
-    let consensus = AndeConsensus::new(address, provider);
-    let version = consensus.version().call().await;
-    version.wrap_err_with(|| format!("the contract at {address} is not AndeConsensus"))?;
-    Ok(Deployment { url, consensus })
-}
-
-/// Runs the node's start-up checks of L1. Problems with which a node still starts are only noted.
-///
-/// # Errors
-/// A node with this configuration would not start.
-pub(crate) async fn check_node_starts(config: &NodeConfig) -> Result<()> {
-    match start_problem(config).await? {
-        Some(StartProblem::Fatal(reason)) => {
-            bail!("the node would not start with these contracts: {reason}; run `ande doctor`")
-        }
-        Some(StartProblem::Tolerated(reason)) => {
-            ande_client::text::note(&format!("{reason}; run `ande doctor`"));
-        }
-        None => {}
-    }
-    Ok(())
-}
-
-/// A failed start-up check of L1, with its reason.
-pub(crate) enum StartProblem {
-    /// The node does not start.
-    Fatal(String),
-    /// The node logs a warning and starts.
-    Tolerated(String),
-}
-
-/// Runs the node's start-up checks of L1, and returns the first problem.
-///
-/// # Errors
-/// The genesis cannot be read.
-pub(crate) async fn start_problem(config: &NodeConfig) -> Result<Option<StartProblem>> {
-    let genesis = ande_config::genesis_hash(config)?;
-    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(None) };
-    let starts = match &error {
-        NodeError::UnsafeContract(_)
-        | NodeError::Deployment(
-            DeploymentError::HaltTooSoon { .. }
-            | DeploymentError::NoFinalBlock(_)
-            | DeploymentError::NoBlobs,
-        ) => true,
-        // A node rejects only timing that no L1 could meet.
-        NodeError::Timing(_) => {
-            let reader = ande_l1::L1Reader::connect(config.l1.clone())?;
-            let contract = reader.check_deployment(config.chain.l2_chain_id, genesis).await?;
-            let at_best = Timing::at_best(
-                config.chain.block_time,
-                config.batcher.interval,
-                config.l1.poll_interval,
-            );
-            check_timing(contract.rules.epoch_length(), &at_best).is_ok()
-        }
-        _ => false,
-    };
-    let reason = with_causes(&error);
-    Ok(Some(if starts { StartProblem::Tolerated(reason) } else { StartProblem::Fatal(reason) }))
-}
-
-/// A key that pays and signs.
-pub(crate) fn signer(key: &ValidatorKey) -> PrivateKeySigner {
-    PrivateKeySigner::from_signing_key(key.signing_key().clone())
-}
-
-#[cfg(test)]
-mod tests {
-    use ande_l1::test_support::{Anvil, L1_CHAIN_ID};
-
-    use super::*;
-
-    #[tokio::test]
-    async fn an_endpoint_of_another_chain_than_the_configured_one_is_refused() {
-        let anvil = Anvil::start().await;
-        for (chain_id, reason) in [(1, "l1.chain_id is 1"), (L1_CHAIN_ID, "there is no contract")] {
-            let error = connect(anvil.url(), Address::ZERO, Some(chain_id)).await.err().unwrap();
-            assert!(error.to_string().contains(reason), "{error}");
-        }
     }
 }

@@ -1,9 +1,9 @@
 //! The `ande` command: sets up, operates and inspects chains, nodes and validators.
 //!
-//! Most commands are clients. They read the contracts on the settlement chain (L1), call a node's
-//! JSON-RPC or ops endpoint, or read a node's configuration file. `snapshot`, `restore` and
-//! `verify-l1` run the code of [`ande_sync`] in this process. `devnet` and most of `init` are
-//! implemented in [`ande_devnet`].
+//! This crate parses the command line, prints results and chooses the exit code. The libraries do
+//! the work: [`ande_client`] calls the contracts on the settlement chain (L1), [`ande_ops`]
+//! diagnoses and operates nodes, [`ande_bridge::client`] moves funds, [`ande_deploy`] creates chains,
+//! [`ande_sync`] restores and verifies data, and [`ande_devnet`] runs local networks.
 //!
 //! [`main`] runs the command line. [`reference()`] and [`errors`] generate `docs/cli.md` and
 //! `docs/errors.md` from the same definitions, and a test fails if those files are stale.
@@ -26,13 +26,9 @@
 //! |---|---|
 //! | `cli`, `help` | argument parsing, dispatch and the grouped help |
 //! | `commands` | one file or folder per subcommand |
-//! | `deployment`, `config_file` | selection of the chain and node from flags and configuration |
-//! | `validators`, `events` | reads of the L1 contracts |
-//! | `send`, `pending_transaction` | sending calls, or writing them as `cast` commands or a Safe batch |
-//! | `predeploys` | the standard contracts of a new genesis, copied from L1 |
-//! | `consent` | the voting key's proof of consent for a registration or a rotation |
-//! | `nodes`, `diagnosis` | status queries, and the stall diagnosis derived from them |
-//! | `output`, `address`, `amount`, `password` | terminal input and output |
+//! | `deployment`, `config_file`, `nodes` | the flags that select a chain or nodes |
+//! | `sender`, `events` | the flags for sending calls and for searching events |
+//! | `output`, `password` | terminal input and output |
 //! | `reference`, `exit_codes` | the generated references |
 //!
 //! To add a subcommand, add a variant to `Command` in `cli.rs` and its name to a group in
@@ -41,9 +37,7 @@
 mod cli;
 mod commands;
 mod config_file;
-mod consent;
 mod deployment;
-mod diagnosis;
 mod events;
 mod exit_codes;
 mod help;
@@ -52,8 +46,6 @@ mod output;
 mod password;
 mod reference;
 mod sender;
-mod validators;
-mod voting_key;
 
 pub use cli::main;
 pub use reference::{errors, reference};

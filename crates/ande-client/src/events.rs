@@ -7,48 +7,44 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
-use ande_client::text::note;
 use ande_contracts::AndeConsensus::OwnershipTransferred;
 use ande_l1::{L1Client, LogSpan};
-use clap::Args;
 use eyre::Result;
 
-use crate::deployment::Deployment;
+use crate::{deployment::Deployment, text::note};
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Limits of an event search.
-#[derive(Debug, Args)]
-pub(crate) struct Newest {
-    /// Number of entries to show, newest first
-    #[arg(long, value_name = "COUNT", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=10_000))]
-    last: u64,
-    /// Oldest L1 block to search
-    #[arg(long, value_name = "BLOCK", default_value_t = 0)]
-    from_block: u64,
+#[derive(Clone, Copy, Debug)]
+pub struct EventSearch {
+    /// Maximum number of results.
+    pub last: u64,
+    /// Oldest L1 block to search.
+    pub from_block: u64,
 }
 
-impl Newest {
+impl EventSearch {
     /// Returns whether `found` is less than the requested number.
-    pub(crate) const fn wants_more(&self, found: usize) -> bool {
+    pub const fn wants_more(self, found: usize) -> bool {
         (found as u64) < self.last
     }
 
     /// Returns a search for all results from an L1 block on.
-    pub(crate) const fn since(from_block: u64) -> Self {
+    pub const fn since(from_block: u64) -> Self {
         Self { last: u32::MAX as u64, from_block }
     }
 
     /// Returns the same search without a limit on the number of results.
-    pub(crate) const fn all(&self) -> Self {
+    pub const fn all(self) -> Self {
         Self::since(self.from_block)
     }
 
     /// Maps the logs that match `filter` with `take`, searching back no further than the
     /// deployment.
-    pub(crate) async fn find<T>(
-        &self,
+    pub async fn find<T>(
+        self,
         deployment: &Deployment,
         mut filter: Filter,
         mut take: impl FnMut(&Log) -> Result<Option<T>>,

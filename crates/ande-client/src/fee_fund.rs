@@ -1,4 +1,4 @@
-//! The commands that send a transaction to the fee fund.
+//! Deploys the fee fund on the rollup, gives it ether and reads its accounts.
 
 use alloy::{
     contract::RawCallBuilder,
@@ -7,181 +7,74 @@ use alloy::{
     rpc::types::TransactionReceipt,
     sol_types::SolCall as _,
 };
-use ande_client::{
-    address::parse_address,
-    amount::{format_tokens, parse_tokens},
-    provider::provider,
-    send::Call,
-};
 use ande_contracts::CREATE2_FACTORY;
-use ande_deploy::genesis::L2_CHAIN_ID;
 use ande_fees::{AndeFees, FUND};
-use clap::{Args, Subcommand};
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use eyre::{Context as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
 use crate::{
-    commands::{
-        bridge::{Payer, WITHDRAWAL_GAS, check_ether_withdrawal},
-        join::Source,
-    },
-    config_file::local_url,
-    deployment::ChainArgs,
-    output::Output,
-    sender::{SendMode, Sender, Step, describe},
+    amount::format_tokens,
+    provider::provider,
+    send::Call,
+    sender::{Sender, Step},
 };
-
-#[derive(Debug, Subcommand)]
-pub(super) enum FundCommand {
-    /// Deploy the fee fund on a running rollup, unless it exists
-    ///
-    /// Any account can do this. Scheduled fees apply only once the fund is deployed.
-    #[command(
-        after_help = "Example:\n  ande fees deploy --network network.json --node https://rollup.example --key my.key"
-    )]
-    Deploy(SendArgs),
-    /// Give the fee fund ether on the rollup; it pays refunds and cannot be taken back
-    #[command(after_help = "Example:\n  ande fees sponsor 0.5 --config node.toml --key my.key")]
-    Sponsor {
-        /// Amount in ether, for example 2 or 0.5
-        #[arg(value_name = "ETHER", value_parser = parse_tokens)]
-        amount: U256,
-        #[command(flatten)]
-        send: SendArgs,
-    },
-    /// Take an account's earnings out of the fee fund, to L1 or on the rollup
-    ///
-    /// The fund credits refunds to the validator key, which needs ether on the rollup for this
-    /// transaction. A running validator collects its refunds automatically.
-    #[command(after_help = "Examples:\n  \
-        ande fees collect --config node.toml --key keys/validator.key\n  \
-        ande fees collect --network network.json --node https://rollup.example --key my.key --on-rollup --dry-run")]
-    Collect(CollectArgs),
-}
-
-/// The paying account and the node to send to.
-#[derive(Debug, Args)]
-pub(super) struct SendArgs {
-    /// JSON-RPC endpoint of a rollup node [default: the configured node]
-    #[arg(long, value_name = "URL")]
-    node: Option<Url>,
-    #[command(flatten)]
-    payer: Payer,
-    #[command(flatten)]
-    mode: SendMode,
-}
-
-#[derive(Debug, Args)]
-pub(super) struct CollectArgs {
-    #[command(flatten)]
-    send: SendArgs,
-    /// Recipient [default: the paying account]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    to: Option<Address>,
-    /// Pay on the rollup at once, instead of withdrawing to L1
-    #[arg(long)]
-    on_rollup: bool,
-    /// Withdraw to L1 even if the ether may not arrive
-    #[arg(long, conflicts_with = "on_rollup")]
-    force: bool,
-}
 
 /// The result of a command.
 #[derive(Debug, Default, Serialize)]
-struct Done {
-    steps: Vec<Step>,
+pub struct Outcome {
+    /// The sent or planned transactions.
+    pub steps: Vec<Step>,
     /// The number of the withdrawal to L1, if the command started one.
     number: Option<u64>,
     /// Empty after a dry run.
-    state: String,
+    pub state: String,
 }
 
 /// A connection to the rollup, with the paying account.
-struct Rollup {
-    url: Url,
+#[derive(Debug)]
+pub struct FeeFund {
+    /// The rollup node.
+    pub url: Url,
     provider: DynProvider,
     chain_id: u64,
-    sender: Sender,
+    /// The paying account.
+    pub sender: Sender,
     has_fund: bool,
 }
 
-impl FundCommand {
-    pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let done = match self {
-            Self::Deploy(send) => send.open(chain).await?.deploy().await?,
-            Self::Sponsor { amount, send } => send.open(chain).await?.sponsor(amount).await?,
-            Self::Collect(args) => args.collect(chain).await?,
-        };
-        output.show(&done, |done| match done.state.as_str() {
-            "" => describe(&done.steps),
-            state => format!("{}{state}\n", describe(&done.steps)),
-        })
-    }
-}
-
-impl SendArgs {
-    async fn open(&self, chain: &ChainArgs) -> Result<Rollup> {
-        let sender = self.mode.sender(|| self.payer.key())?;
-        let url = match &self.node {
-            Some(url) => url.clone(),
-            None => {
-                let config = chain.node()?.wrap_err("no rollup node: pass --node or --config")?;
-                local_url(config.ops_listen).parse()?
-            }
-        };
+impl FeeFund {
+    /// Connects to the rollup node at `url`, which must serve the `trusted` chain ID. Without one,
+    /// the node may only serve a development chain or `test_chain_id`.
+    pub async fn open(
+        url: Url,
+        sender: Sender,
+        trusted: Option<u64>,
+        test_chain_id: u64,
+    ) -> Result<Self> {
         let provider = provider(&url)?;
         let code = provider.get_code_at(FUND).await;
         let code = code.wrap_err_with(|| format!("the rollup node at {url} does not respond"))?;
         let chain_id = provider.get_chain_id().await?;
-        match trusted_chain_id(chain).await? {
+        match trusted {
             Some(trusted) => ensure!(
                 chain_id == trusted,
                 "the node at {url} serves chain {chain_id} instead of {trusted}; pass another --node"
             ),
             // A transaction for a test chain's ID can spend nothing on another chain.
             None => ensure!(
-                chain_id == L2_CHAIN_ID || ande_l1::is_development_chain_id(chain_id),
+                chain_id == test_chain_id || ande_l1::is_development_chain_id(chain_id),
                 "only the node says that the rollup is chain {chain_id}, and a dishonest node could \
                  have you pay on another chain: pass --network, --config, or --consensus with \
                  --l1-rpc"
             ),
         }
-        Ok(Rollup { url, provider, chain_id, sender, has_fund: !code.is_empty() })
+        Ok(Self { url, provider, chain_id, sender, has_fund: !code.is_empty() })
     }
-}
 
-/// Returns the rollup's chain ID from the user's own configuration, if there is any.
-async fn trusted_chain_id(chain: &ChainArgs) -> Result<Option<u64>> {
-    if let Some(genesis) = chain.genesis()? {
-        return Ok(Some(genesis.chain_id()));
-    }
-    if chain.names_contract() {
-        return Ok(Some(chain.open().await?.domain().await?.l2_chain_id()));
-    }
-    let Ok(network) = std::env::var(Source::VARIABLE) else { return Ok(None) };
-    Ok(Some(network.parse::<Source>()?.parse().await?.l2_chain_id))
-}
-
-impl CollectArgs {
-    async fn collect(self, chain: &ChainArgs) -> Result<Done> {
-        let rollup = self.send.open(chain).await?;
-        rollup.check_fund()?;
-        let account = rollup.sender.address();
-        let to = self.to.or(account).wrap_err("no recipient: pass --to, --key or --keystore")?;
-        ensure!(!to.is_zero(), "the recipient is the zero address; pass another one with --to");
-        let earned = match account {
-            Some(account) => rollup.earned(account).await?,
-            None => U256::ZERO,
-        };
-        let call = if self.on_rollup {
-            Call::new(FUND, &AndeFees::withdrawCall { to })
-        } else {
-            let urls = (rollup.url.clone(), chain.l1_url(chain.node()?.as_ref())?);
-            check_ether_withdrawal(urls, to, earned, self.force).await?;
-            Call::new(FUND, &AndeFees::collectCall { to })
-        };
-        let (mut done, receipt) = rollup.send(call.gas(WITHDRAWAL_GAS)).await?;
+    /// Sends a `withdraw` or `collect` call of the fund, and describes its payment to `to`.
+    pub async fn pay_out(self, call: Call, to: Address) -> Result<Outcome> {
+        let (mut done, receipt) = self.send(call).await?;
         if let Some(paid) = receipt.as_ref().and_then(|it| it.decoded_log::<AndeFees::PaidOut>()) {
             let (ether, number) = (format_tokens(paid.amount), paid.number);
             done.number = Some(number);
@@ -193,13 +86,12 @@ impl CollectArgs {
         }
         Ok(done)
     }
-}
 
-impl Rollup {
-    async fn deploy(self) -> Result<Done> {
+    /// Deploys the fund, unless it exists.
+    pub async fn deploy(self) -> Result<Outcome> {
         if self.has_fund {
             let state = format!("the fee fund is already deployed at {FUND}");
-            return Ok(Done { state, ..Done::default() });
+            return Ok(Outcome { state, ..Outcome::default() });
         }
         ensure!(
             !self.provider.get_code_at(CREATE2_FACTORY).await?.is_empty(),
@@ -214,7 +106,8 @@ impl Rollup {
         Ok(done)
     }
 
-    async fn sponsor(self, amount: U256) -> Result<Done> {
+    /// Gives the fund `amount` wei.
+    pub async fn sponsor(self, amount: U256) -> Result<Outcome> {
         self.check_fund()?;
         let (mut done, receipt) =
             self.send(Call::new(FUND, &AndeFees::fundCall {}).value(amount)).await?;
@@ -223,7 +116,8 @@ impl Rollup {
         Ok(done)
     }
 
-    fn check_fund(&self) -> Result<()> {
+    /// Fails unless the fund is deployed.
+    pub fn check_fund(&self) -> Result<()> {
         ensure!(
             self.has_fund,
             "the chain at {} has no fee fund; run `ande fees deploy` first",
@@ -233,7 +127,7 @@ impl Rollup {
     }
 
     /// Returns an account's earnings, and fails if it has none.
-    async fn earned(&self, account: Address) -> Result<U256> {
+    pub async fn earned(&self, account: Address) -> Result<U256> {
         let input = AndeFees::accountsCall { account }.abi_encode();
         let call = RawCallBuilder::new_raw(&self.provider, input.into()).to(FUND);
         let found = AndeFees::accountsCall::abi_decode_returns(&call.call().await?)?;
@@ -247,8 +141,8 @@ impl Rollup {
     }
 
     /// Passes the command's only call to the sender. A call that is not sent has no receipt.
-    async fn send(self, call: Call) -> Result<(Done, Option<TransactionReceipt>)> {
+    async fn send(self, call: Call) -> Result<(Outcome, Option<TransactionReceipt>)> {
         let receipt = self.sender.send(&self.url, call.chain_id(self.chain_id)).await?;
-        Ok((Done { steps: self.sender.finish().await?, ..Done::default() }, receipt))
+        Ok((Outcome { steps: self.sender.finish().await?, ..Outcome::default() }, receipt))
     }
 }

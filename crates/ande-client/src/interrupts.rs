@@ -1,4 +1,4 @@
-//! How a command that goes on is asked to end.
+//! The signals that end a long-running command.
 
 use std::io;
 
@@ -12,7 +12,7 @@ pub struct Interrupts {
 }
 
 impl Interrupts {
-    /// From now on they do not end the process.
+    /// Installs handlers, so that the signals no longer end the process.
     ///
     /// # Errors
     /// When the signal handlers cannot be installed.
@@ -20,7 +20,7 @@ impl Interrupts {
         Ok(Self { int: signal(SignalKind::interrupt())?, term: signal(SignalKind::terminate())? })
     }
 
-    /// Waits for one.
+    /// Waits for either signal.
     pub async fn next(&mut self) {
         tokio::select! {
             _ = self.int.recv() => {}

@@ -1,11 +1,26 @@
-//! What commands share: amounts, addresses, progress notes, calls to L1 and JSON-RPC to nodes.
+//! A client of a chain's contracts, for the `ande` command and the other tools.
+//!
+//! [`deployment`] connects to the consensus contract, and [`validators`] and [`events`] read it. A
+//! task describes each call as a [`send::Call`]. A [`sender::Sender`] simulates and sends that call,
+//! or collects it for a Safe or a hardware wallet. [`owner`], [`validator`], [`pool`], [`fee_fund`]
+//! and [`tx`] hold the tasks. Progress notes go to standard error, through [`text::note`].
 
 pub mod address;
 pub mod amount;
+pub mod deployment;
+pub mod events;
+pub mod fee_fund;
 pub mod interrupts;
+pub mod owner;
 pub mod pending_transaction;
+pub mod pool;
 pub mod provider;
 pub mod rpc;
 pub mod send;
+pub mod sender;
 pub mod text;
+pub mod tx;
+pub mod validator;
+pub mod validators;
+pub mod voting_key;
 pub mod wait;

@@ -28,9 +28,14 @@ const QUIET_POLLS: u64 = 60;
 /// Number of blocks by which the node that supplied the nonce may have lagged.
 const MAX_LAG_BLOCKS: u64 = 16;
 
+/// A signed transaction that no block has included yet.
+#[derive(Debug)]
 pub struct PendingTransaction<'a> {
+    /// The endpoint that receives the transaction.
     pub chain: &'a RootProvider,
+    /// The account that signed.
     pub from: Address,
+    /// The signed transaction.
     pub transaction: TxEnvelope,
 }
 

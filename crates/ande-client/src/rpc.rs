@@ -74,7 +74,7 @@ impl Rpc {
         Ok(Self::with_client(url, http.build()?))
     }
 
-    /// A client of `url` that asks with `http`.
+    /// Creates a client for `url` that uses `http`.
     #[must_use]
     pub fn with_client(url: impl Into<String>, http: reqwest::Client) -> Self {
         Self { url: url.into(), http, headers: HeaderMap::new() }

@@ -11,88 +11,50 @@ use alloy::{
     },
     signers::local::PrivateKeySigner,
 };
-use ande_client::{
-    address::parse_address,
-    provider::provider,
-    send::{Call, safe_batch, send},
-    text::note,
-};
 use ande_contracts::Reverted;
-use clap::Args;
 use eyre::{Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-/// Selects whether a command sends its calls, prints them or writes them to a file.
-#[derive(Debug, Args)]
-pub(crate) struct SendMode {
-    /// Print the transactions as `cast` commands instead of sending them
-    #[arg(long, group = "unsent")]
-    dry_run: bool,
-    /// Write the transactions to this new file for Safe's Transaction Builder instead of sending
-    /// them
-    #[arg(long, value_name = "FILE", group = "unsent", requires = "from")]
-    safe_batch: Option<PathBuf>,
-    /// Address of the Safe or hardware wallet that will send the transactions; no key is read for
-    /// it. Needs --safe-batch or --dry-run
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address, requires = "unsent")]
-    from: Option<Address>,
-}
-
-impl SendMode {
-    /// Returns whether the command sends its calls.
-    pub(crate) const fn sends(&self) -> bool {
-        !self.dry_run && self.safe_batch.is_none()
-    }
-
-    /// Creates the sender. Calls `read_key` unless `--from` names the account.
-    ///
-    /// # Errors
-    /// `read_key` fails, or returns no key although the command sends its calls.
-    pub(crate) fn sender(
-        &self,
-        read_key: impl FnOnce() -> Result<Option<PrivateKeySigner>>,
-    ) -> Result<Sender> {
-        let account = match self.from {
-            Some(address) => Account::External { address, batch: self.safe_batch.clone() },
-            None => match read_key()? {
-                Some(key) if self.sends() => Account::Key(Box::new(key)),
-                key => {
-                    ensure!(self.dry_run, "no paying account: pass --key or --keystore");
-                    Account::DryRun(key.map(|key| key.address()))
-                }
-            },
-        };
-        Ok(Sender { account, steps: RefCell::default() })
-    }
-}
+use crate::{
+    provider::provider,
+    send::{Call, safe_batch, send},
+    text::note,
+};
 
 /// The account that makes a command's calls.
-enum Account {
+#[derive(Debug)]
+pub enum Account {
     /// The key signs and sends each call.
     Key(Box<PrivateKeySigner>),
     /// The calls are printed. The address is that of the key, if one was given.
     DryRun(Option<Address>),
     /// A Safe or a hardware wallet sends the calls later.
-    External { address: Address, batch: Option<PathBuf> },
+    External {
+        /// The Safe or the wallet.
+        address: Address,
+        /// The file for a Safe batch. Without it, the calls are printed.
+        batch: Option<PathBuf>,
+    },
 }
 
 /// Makes the calls of one command: [`Self::send`] takes each call, and [`Self::finish`] ends the
 /// command.
-pub(crate) struct Sender {
+#[derive(Debug)]
+pub struct Sender {
     account: Account,
     steps: RefCell<Vec<Step>>,
 }
 
 /// A sent or planned transaction.
 #[derive(Debug, Serialize)]
-pub(crate) struct Step {
+pub struct Step {
     /// The equivalent `cast` command, without the key.
-    cast: String,
+    pub cast: String,
     /// Hash, once it is in a block.
-    transaction: Option<B256>,
+    pub transaction: Option<B256>,
     /// Gas used.
-    gas: Option<u64>,
+    pub gas: Option<u64>,
     #[serde(skip)]
     call: Call,
     #[serde(skip)]
@@ -100,13 +62,18 @@ pub(crate) struct Step {
 }
 
 impl Sender {
+    /// Creates a sender that makes its calls as `account`.
+    pub fn new(account: Account) -> Self {
+        Self { account, steps: RefCell::default() }
+    }
+
     /// Creates a sender that signs and sends each call with `key`.
-    pub(crate) fn with_key(key: PrivateKeySigner) -> Self {
-        Self { account: Account::Key(Box::new(key)), steps: RefCell::default() }
+    pub fn with_key(key: PrivateKeySigner) -> Self {
+        Self::new(Account::Key(Box::new(key)))
     }
 
     /// Returns the account's address. Only a dry run without a key has none.
-    pub(crate) fn address(&self) -> Option<Address> {
+    pub fn address(&self) -> Option<Address> {
         match &self.account {
             Account::Key(key) => Some(key.address()),
             Account::DryRun(address) => *address,
@@ -115,7 +82,7 @@ impl Sender {
     }
 
     /// Returns whether calls are sent.
-    pub(crate) const fn sends(&self) -> bool {
+    pub const fn sends(&self) -> bool {
         matches!(self.account, Account::Key(_))
     }
 
@@ -128,7 +95,7 @@ impl Sender {
     ///
     /// # Errors
     /// The simulation reverts, in which case nothing was sent, or sending fails.
-    pub(crate) async fn send(&self, url: &Url, call: Call) -> Result<Option<TransactionReceipt>> {
+    pub async fn send(&self, url: &Url, call: Call) -> Result<Option<TransactionReceipt>> {
         let cast = call.cast(url);
         let (cast, receipt) = match &self.account {
             // The command is only a record of the transaction, so API keys are removed.
@@ -150,7 +117,7 @@ impl Sender {
     ///
     /// # Errors
     /// The calls are for more than one chain, or the batch cannot be written.
-    pub(crate) async fn finish(self) -> Result<Vec<Step>> {
+    pub async fn finish(self) -> Result<Vec<Step>> {
         let steps = self.steps.into_inner();
         let Account::External { address, batch } = self.account else { return Ok(steps) };
         let Some(Step { url, .. }) = steps.first() else {
@@ -210,13 +177,4 @@ pub(crate) async fn simulate(
         if result.status { Ok(result.logs) } else { Err(Reverted::decode(data)) }
     };
     Ok(results.into_iter().map(outcome).collect())
-}
-
-/// Formats steps as text: the hash of each sent transaction, and the command of each planned one.
-pub(crate) fn describe(steps: &[Step]) -> String {
-    let line = |step: &Step| match (step.transaction, step.gas) {
-        (Some(hash), Some(gas)) => format!("{hash}  {gas} gas\n"),
-        _ => format!("{}\n", step.cast),
-    };
-    steps.iter().map(line).collect()
 }

@@ -1,33 +1,40 @@
-//! Reads and formats the validators registered in the contract.
+//! Reads the validators registered in the contract.
 
 use alloy::primitives::{Address, U256};
-use ande_client::{amount::format_tokens, send::refused, text::table};
 use ande_contracts::AndeConsensus::ValidatorView;
-use ande_forks::date;
 use ande_primitives::NodeId;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use crate::deployment::Deployment;
+use crate::{amount::format_tokens, deployment::Deployment, send::refused};
 
 /// Validators per request.
 const PAGE: u32 = 100;
 
 /// A validator as the contract records it.
 #[derive(Debug, Serialize)]
-pub(crate) struct RegisteredValidator {
-    pub(crate) id: u32,
-    pub(crate) status: &'static str,
-    owner: Address,
-    pub(crate) signer: Address,
-    pub(crate) node: NodeId,
-    pub(crate) endpoint: String,
+pub struct RegisteredValidator {
+    /// The ID that the contract assigned, from 1.
+    pub id: u32,
+    /// The contract's `ValidatorStatus` in lower case.
+    pub status: &'static str,
+    /// The account that controls the stake.
+    pub owner: Address,
+    /// The voting key.
+    pub signer: Address,
+    /// The ID of the validator's node.
+    pub node: NodeId,
+    /// The registered JSON-RPC URL, escaped for printing.
+    pub endpoint: String,
     /// Whole tokens.
-    stake: String,
+    pub stake: String,
+    /// The stake in token wei.
     #[serde(skip)]
-    pub(crate) stake_wei: U256,
-    weight: String,
-    join_epoch: u64,
+    pub stake_wei: U256,
+    /// The voting weight as a decimal number.
+    pub weight: String,
+    /// The first epoch in which the validator can have a seat.
+    pub join_epoch: u64,
     last_duty_epoch: u64,
     jailed_until: u64,
     unlock_time: u64,
@@ -37,13 +44,13 @@ pub(crate) struct RegisteredValidator {
 const NO_DUTY: u64 = u32::MAX as u64;
 
 /// All validators, whatever their status.
-pub(crate) async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValidator>> {
+pub async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValidator>> {
     let mut all: Vec<RegisteredValidator> = Vec::new();
     loop {
         let from = all.last().map_or(1, |last| last.id + 1);
         let page = deployment.consensus.getValidators(from, PAGE).call().await.map_err(refused)?;
         let full = page.len() == PAGE as usize;
-        all.extend(page.iter().map(RegisteredValidator::of));
+        all.extend(page.iter().map(RegisteredValidator::from));
         if !full {
             return Ok(all);
         }
@@ -51,7 +58,7 @@ pub(crate) async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValida
 }
 
 /// Resolves a validator ID, signer address or owner address to the ID.
-pub(crate) async fn find(deployment: &Deployment, who: &str) -> Result<u32> {
+pub async fn find(deployment: &Deployment, who: &str) -> Result<u32> {
     if let Ok(id) = who.parse() {
         return Ok(id);
     }
@@ -79,8 +86,8 @@ const fn status(status: u8) -> &'static str {
     }
 }
 
-impl RegisteredValidator {
-    pub(crate) fn of(view: &ValidatorView) -> Self {
+impl From<&ValidatorView> for RegisteredValidator {
+    fn from(view: &ValidatorView) -> Self {
         Self {
             id: view.id,
             status: status(view.status),
@@ -98,9 +105,16 @@ impl RegisteredValidator {
             unlock_time: u64::try_from(view.unlockTime).unwrap_or(u64::MAX),
         }
     }
+}
+
+impl RegisteredValidator {
+    /// Returns the Unix time at which the stake unlocks, if the validator must wait for it.
+    pub fn locked_until(&self) -> Option<u64> {
+        Some(self.unlock_time).filter(|time| *time != 0 && self.last_duty_epoch != NO_DUTY)
+    }
 
     /// Describes how long an exiting validator must keep running.
-    pub(crate) fn leaving(&self) -> Option<String> {
+    pub fn leaving(&self) -> Option<String> {
         let epoch = self.last_duty_epoch;
         (self.status == "exiting").then(|| match epoch {
             NO_DUTY => "immediately, because it had no duty: run `ande validator claim`".to_owned(),
@@ -109,39 +123,4 @@ impl RegisteredValidator {
             ),
         })
     }
-
-    /// Formats one line per field.
-    pub(crate) fn lines(&self) -> String {
-        let mut rows = vec![
-            ("id", self.id.to_string()),
-            ("status", self.status.to_owned()),
-            ("owner", self.owner.to_string()),
-            ("signer", self.signer.to_string()),
-            ("node", self.node.to_string()),
-            ("endpoint", self.endpoint.clone()),
-            ("stake", format!("{} tokens", self.stake)),
-            ("weight", self.weight.clone()),
-            ("joins", format!("from epoch {}", self.join_epoch)),
-        ];
-        rows.extend(self.leaving().map(|words| ("leaves", words)));
-        let is_locked = self.unlock_time != 0 && self.last_duty_epoch != NO_DUTY;
-        rows.extend(is_locked.then(|| ("unlocked", date(self.unlock_time))));
-        rows.iter().map(|(name, value)| format!("{name:10}{value}\n")).collect()
-    }
-}
-
-/// Formats a table with one row per validator.
-pub(crate) fn rows(all: &[RegisteredValidator]) -> String {
-    let row = |it: &RegisteredValidator| {
-        vec![
-            it.id.to_string(),
-            it.status.to_owned(),
-            it.signer.to_string(),
-            it.stake.clone(),
-            it.weight.clone(),
-            it.endpoint.clone(),
-        ]
-    };
-    let rows: Vec<_> = all.iter().map(row).collect();
-    table(&["ID", "STATUS", "SIGNER", "STAKE", "WEIGHT", "ENDPOINT"], &rows)
 }

@@ -11,7 +11,7 @@ const FOLLOWER: &str =
     "this node is a follower and has no keys.validator: generate one with `ande keys new`";
 
 /// Opens the key for signing statements.
-pub(crate) fn open(node: &NodeConfig) -> Result<Box<dyn StatementSigner>> {
+pub fn open(node: &NodeConfig) -> Result<Box<dyn StatementSigner>> {
     Ok(match node.keys.validator.as_ref().wrap_err(FOLLOWER)? {
         ValidatorSource::File(key) => Box::new(read_configured_key(key)?),
         ValidatorSource::Signer { config, .. } => Box::new(session(node, config.clone())?),
@@ -19,7 +19,7 @@ pub(crate) fn open(node: &NodeConfig) -> Result<Box<dyn StatementSigner>> {
 }
 
 /// Returns the key's address, without asking a remote signer.
-pub(crate) fn address(node: &NodeConfig) -> Result<Address> {
+pub fn address(node: &NodeConfig) -> Result<Address> {
     match node.keys.signer() {
         Some(signer) => Ok(signer.validator),
         None => Ok(open(node)?.validator()),
@@ -27,7 +27,7 @@ pub(crate) fn address(node: &NodeConfig) -> Result<Address> {
 }
 
 /// Reads the key for sending any transaction. `remedy` says what to do if a signer has the key.
-pub(crate) fn local(node: &NodeConfig, remedy: &str) -> Result<ValidatorKey> {
+pub fn local(node: &NodeConfig, remedy: &str) -> Result<ValidatorKey> {
     match node.keys.validator.as_ref().wrap_err(FOLLOWER)? {
         ValidatorSource::File(key) => Ok(read_configured_key(key)?),
         ValidatorSource::Signer { .. } => {
@@ -37,7 +37,7 @@ pub(crate) fn local(node: &NodeConfig, remedy: &str) -> Result<ValidatorKey> {
 }
 
 /// Prepares a connection to a signer, with the node's identity.
-pub(crate) fn session(node: &NodeConfig, signer: SignerConfig) -> Result<Session> {
+pub fn session(node: &NodeConfig, signer: SignerConfig) -> Result<Session> {
     let file = node.keys.node.as_ref().wrap_err("the configuration has no keys.node")?;
     Ok(Session::new(signer, &read_node_key(file)?)?)
 }

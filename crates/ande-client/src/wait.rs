@@ -5,8 +5,14 @@ use std::time::{Duration, Instant};
 use eyre::{Result, bail};
 
 const POLL: Duration = Duration::from_millis(50);
+/// The interval of `poll_again` is the time waited so far divided by this, within the bounds below.
+const POLL_DIVISOR: u32 = 30;
+const MIN_POLL_INTERVAL: Duration = Duration::from_secs(1);
+const MAX_POLL_INTERVAL: Duration = Duration::from_secs(60);
+/// Maximum number of consecutive failed polls.
+const MAX_FAILED_POLLS: usize = 30;
 
-/// Asks `probe` until it gives a value.
+/// Calls `probe` until it returns a value.
 ///
 /// # Errors
 /// The probe's error at once, or after `limit` an error that names `what` was waited for.
@@ -24,5 +30,20 @@ pub async fn wait_until<T>(
             bail!("timed out after {limit:?} waiting until {what}");
         }
         tokio::time::sleep(POLL).await;
+    }
+}
+
+/// Repeats a read after a pause. Tolerates a short outage and a node that is a block behind.
+pub async fn poll_again<T>(since: Instant, look: impl AsyncFn() -> Result<T>) -> Result<T> {
+    let mut failed = 0;
+    loop {
+        tokio::time::sleep(
+            (since.elapsed() / POLL_DIVISOR).clamp(MIN_POLL_INTERVAL, MAX_POLL_INTERVAL),
+        )
+        .await;
+        match look().await {
+            Err(_) if failed < MAX_FAILED_POLLS => failed += 1,
+            found => return found,
+        }
     }
 }

@@ -1,19 +1,15 @@
-//! `ande drain`: takes a node out of the load balancer, or puts it back.
+//! Takes a node out of the load balancer, or puts it back.
 
 use std::time::{Duration, Instant};
 
-use clap::Args;
 use eyre::{Context as _, Result, ensure};
-use humantime::parse_duration;
 use serde::Serialize;
 use serde_json::json;
 
 use crate::{
     diagnosis::named,
-    nodes::{
-        Asked, Fitness, NodeStatus, OpsArgs, OpsEndpoint, Role, ask_one, ask_peers, patiently,
-    },
-    output::{BadNews, Output},
+    fitness::{Fitness, Role, check_with_peers},
+    nodes::{Asked, NodeStatus, OpsEndpoint},
 };
 
 /// Interval at which the node's metrics are read.
@@ -21,42 +17,15 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Labels of methods that are not client traffic: `ande status --watch` calls them on every node.
 const OPERATOR_METHODS: [&str; 2] = ["method=\"ande_status\"", "method=\"admin_"];
 
-#[derive(Debug, Args)]
-#[command(
-    after_help = "A draining node keeps validating and serving requests. Its /lbz returns 404, so \
-    load balancers send it no new clients, and each response tells the client to reconnect. The \
-    node drains until `--undo` or a restart. The command exits with code 0 once no subscription \
-    is open and no request has arrived for --quiet, and with 3 if clients remain at --timeout.\n\n\
-    Examples:\n  \
-    ande drain --config node.toml && systemctl restart ande-node\n  \
-    ande drain --node http://127.0.0.1:9090 --quiet 5s --timeout 2m --json\n  \
-    ande drain --config node.toml --undo"
-)]
-pub(crate) struct DrainArgs {
-    #[command(flatten)]
-    node: OpsArgs,
-    /// Time without requests after which the node counts as drained; must be longer than the load
-    /// balancer needs to notice
-    #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
-    quiet: Duration,
-    /// Maximum time to wait for clients to leave
-    #[arg(long, value_name = "TIME", default_value = "60s", value_parser = parse_duration)]
-    timeout: Duration,
-    /// Drain even though other validators are down, so that stopping this node stalls the chain
-    #[arg(long)]
-    force: bool,
-    /// Put the node back into the load balancer without a restart
-    #[arg(long, conflicts_with_all = ["quiet", "timeout", "force"])]
-    undo: bool,
-}
-
 /// Result of draining a node.
 #[derive(Debug, Serialize)]
-struct Drained {
-    drained: bool,
+pub struct Drained {
+    /// False if clients remained at the timeout.
+    pub drained: bool,
     /// Open subscriptions of clients.
-    subscriptions: u64,
-    waited_ms: u64,
+    pub subscriptions: u64,
+    /// Time since the node began to drain.
+    pub waited_ms: u64,
 }
 
 /// Client activity, read from the node's metrics.
@@ -66,48 +35,43 @@ struct Traffic {
     subscriptions: u64,
 }
 
-impl DrainArgs {
-    pub(crate) async fn run(self, output: Output) -> Result<()> {
-        let node = self.node.endpoint()?;
-        if self.undo {
-            let is_out: bool = node.call("admin_undrain", json!([])).await?;
-            ensure!(!is_out, "the node is shutting down: restart it");
-            let answer = json!({ "draining": false });
-            return output.show(&answer, |_| "the node accepts clients again\n".to_owned());
-        }
-        let own = async || ask_one(&node.http, node.url.as_str()).await;
-        // If the status cannot be read, the request below fails with the reason.
-        if !self.force
-            && let Ok(before) = own().await
-        {
-            patiently(async || {
-                let own = own().await.map_err(eyre::Report::msg)?;
-                check_quorum(&own, before.chain.latest, &ask_peers(&own).await?)
-            })
-            .await?;
-        }
-        node.call::<bool>("admin_drain", json!([])).await?;
-        let start = Instant::now();
-        let (mut last, mut since) = (traffic(&node).await?, start);
-        let drained = loop {
-            if last.subscriptions == 0 && since.elapsed() >= self.quiet {
-                break true;
-            }
-            if start.elapsed() >= self.timeout {
-                break false;
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-            let now = traffic(&node).await?;
-            if now.calls != last.calls {
-                since = Instant::now();
-            }
-            last = now;
-        };
-        let waited_ms = u64::try_from(start.elapsed().as_millis())?;
-        let answer = Drained { drained, subscriptions: last.subscriptions, waited_ms };
-        output.show(&answer, |answer| text(answer, self.quiet))?;
-        if drained { Ok(()) } else { Err(BadNews.into()) }
+/// Drains a node, and waits up to `timeout` until no request has arrived for `quiet`. Without
+/// `force`, fails if stopping the node would stall the chain.
+pub async fn drain(
+    node: &OpsEndpoint,
+    quiet: Duration,
+    timeout: Duration,
+    force: bool,
+) -> Result<Drained> {
+    if !force {
+        check_with_peers(node, check_quorum).await?;
     }
+    node.call::<bool>("admin_drain", json!([])).await?;
+    let start = Instant::now();
+    let (mut last, mut since) = (traffic(node).await?, start);
+    let drained = loop {
+        if last.subscriptions == 0 && since.elapsed() >= quiet {
+            break true;
+        }
+        if start.elapsed() >= timeout {
+            break false;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+        let now = traffic(node).await?;
+        if now.calls != last.calls {
+            since = Instant::now();
+        }
+        last = now;
+    };
+    let waited_ms = u64::try_from(start.elapsed().as_millis())?;
+    Ok(Drained { drained, subscriptions: last.subscriptions, waited_ms })
+}
+
+/// Puts a draining node back into the load balancer.
+pub async fn undrain(node: &OpsEndpoint) -> Result<()> {
+    let is_out: bool = node.call("admin_undrain", json!([])).await?;
+    ensure!(!is_out, "the node is shutting down: restart it");
+    Ok(())
 }
 
 /// Rejects the drain, which precedes a restart, if only the faults of other validators make the
@@ -121,7 +85,7 @@ fn check_quorum(own: &NodeStatus, head: u64, peers: &[Asked]) -> Result<()> {
             mine = validator.weight;
             continue;
         }
-        match Fitness::new(own, head).of_validator(peers, validator, Role::Voter) {
+        match Fitness::new(own, head).validator_obstacle(peers, validator, Role::Voter) {
             Some(why) => unfit.push(format!("{} {why}", named(validator))),
             None => fit = fit.saturating_add(validator.weight),
         }
@@ -137,8 +101,8 @@ fn check_quorum(own: &NodeStatus, head: u64, peers: &[Asked]) -> Result<()> {
 }
 
 async fn traffic(node: &OpsEndpoint) -> Result<Traffic> {
-    let answer = node.http.get(node.url.join("/metrics")?).send().await?.error_for_status();
-    let text = answer.wrap_err("cannot read the node's metrics")?.text().await?;
+    let response = node.http.get(node.url.join("/metrics")?).send().await?.error_for_status();
+    let text = response.wrap_err("cannot read the node's metrics")?.text().await?;
     Ok(Traffic::read(&text))
 }
 
@@ -153,16 +117,6 @@ impl Traffic {
             values.filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<u64>().ok()).sum()
         };
         Self { calls: sum("ande_rpc_requests_total"), subscriptions: sum("ande_rpc_subscriptions") }
-    }
-}
-
-fn text(answer: &Drained, quiet: Duration) -> String {
-    let waited = Duration::from_millis(answer.waited_ms);
-    let stays = "the node stays out of the load balancer until `ande drain --undo` or a restart";
-    match (answer.drained, answer.subscriptions) {
-        (true, _) => format!("drained after {waited:?}: no requests for {quiet:?}\n"),
-        (false, 0) => format!("clients are still sending requests after {waited:?}; {stays}\n"),
-        (false, open) => format!("{open} subscriptions are still open after {waited:?}; {stays}\n"),
     }
 }
 

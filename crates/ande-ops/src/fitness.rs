@@ -7,19 +7,19 @@ use ande_client::text::printable;
 use ande_rpc::Check;
 use eyre::Result;
 
-use super::{Asked, NodeStatus, Validator, registered::Registered};
-use crate::diagnosis::{CLOCK_SKEW_MS, silent, time, what};
+use crate::{
+    diagnosis::{CLOCK_SKEW_MS, silent, time, what},
+    nodes::{Asked, NodeStatus, OpsEndpoint, Validator, ask_one, ask_peers},
+};
 
 /// Time that nodes get to catch up before a check fails.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(4);
 /// Interval at which a failed check is repeated.
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
-/// Timeout for another validator's status.
-const PEER_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// What a node is about to be relied on for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     /// It votes for the next blocks.
     Voter,
     /// It gets a seat, so it must also be able to follow the scheduled forks.
@@ -57,7 +57,7 @@ impl<'a> Fitness<'a> {
 
     /// Like [`Self::obstacle`], for a validator of the current set. Its endpoint may be closed to
     /// this machine; its connection to the own node then decides.
-    pub(crate) fn of_validator(
+    pub(crate) fn validator_obstacle(
         &self,
         peers: &[Asked],
         validator: &Validator,
@@ -116,14 +116,8 @@ impl<'a> Fitness<'a> {
     }
 }
 
-/// Queries the other validators of a node's current set.
-pub(crate) async fn ask_peers(own: &NodeStatus) -> Result<Vec<Asked>> {
-    let own = Asked { url: String::new(), answer: Ok(own.clone()), document: None, client: None };
-    Registered::beside(&[own]).ask(PEER_TIMEOUT).await
-}
-
 /// Repeats a check until it passes or the nodes have had time to catch up.
-pub(crate) async fn patiently(check: impl AsyncFn() -> Result<()>) -> Result<()> {
+pub(crate) async fn retry_while_catching_up(check: impl AsyncFn() -> Result<()>) -> Result<()> {
     let since = Instant::now();
     loop {
         match check().await {
@@ -133,6 +127,22 @@ pub(crate) async fn patiently(check: impl AsyncFn() -> Result<()>) -> Result<()>
             result => return result,
         }
     }
+}
+
+/// Runs `check` on a node's status, its height at the start and its peers, until the check passes
+/// or the peers have had time to catch up. Passes if the node's status cannot be read, because the
+/// admin request that follows then fails with the reason.
+pub(crate) async fn check_with_peers(
+    node: &OpsEndpoint,
+    check: impl Fn(&NodeStatus, u64, &[Asked]) -> Result<()>,
+) -> Result<()> {
+    let own = async || ask_one(&node.http, node.url.as_str()).await;
+    let Ok(before) = own().await else { return Ok(()) };
+    retry_while_catching_up(async || {
+        let own = own().await.map_err(eyre::Report::msg)?;
+        check(&own, before.chain.latest, &ask_peers(&own).await?)
+    })
+    .await
 }
 
 #[cfg(test)]

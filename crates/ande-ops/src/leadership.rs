@@ -1,58 +1,27 @@
-//! `ande transfer`: transfers leadership to another validator.
+//! Transfers leadership to another validator.
 
 use std::time::{Duration, Instant};
 
-use clap::Args;
 use eyre::{Result, WrapErr as _, bail};
-use humantime::parse_duration;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
     diagnosis::named,
-    nodes::{
-        Asked, Fitness, NodeStatus, OpsArgs, OpsEndpoint, Role, Validator, ask_one, ask_peers,
-        patiently,
-    },
-    output::{BadNews, Output},
+    fitness::{Fitness, Role, check_with_peers},
+    nodes::{Asked, NodeStatus, OpsEndpoint, Validator},
 };
 
 /// Interval at which the node's status is read.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
-#[derive(Debug, Args)]
-#[command(
-    after_help = "Run this command against the current leader. The leader announces that it will \
-    not propose at the next height, so the other validators do not wait for it. The new leader \
-    stays in place permanently in mode raft, and until the end of the window in the other modes. \
-    A leader that receives SIGTERM hands over in the same way. Exits with code 0 once another \
-    validator leads, and with 3 on timeout.\n\n\
-    Examples:\n  \
-    ande transfer --config node.toml\n  \
-    ande transfer --config node.toml --to node-2\n  \
-    ande transfer --node http://127.0.0.1:9090 --json"
-)]
-pub(crate) struct TransferArgs {
-    #[command(flatten)]
-    node: OpsArgs,
-    /// Address or name of the new leader, in modes without a contract [default: the next validator
-    /// in the schedule]
-    #[arg(long, value_name = "VALIDATOR")]
-    to: Option<String>,
-    /// Transfer even though the new leader is behind, paused or not ready
-    #[arg(long)]
-    force: bool,
-    /// Timeout for the transfer; on an idle chain it happens with the next block
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
-    timeout: Duration,
-}
-
 /// Result of a leadership transfer.
 #[derive(Debug, Serialize)]
-struct Transferred {
+pub struct Transferred {
     /// The new leader, or `None` on timeout.
-    leader: Option<String>,
-    waited_ms: u64,
+    pub leader: Option<String>,
+    /// Time since the request.
+    pub waited_ms: u64,
 }
 
 /// The fields of `/status` that identify the leader.
@@ -73,46 +42,37 @@ struct Leader {
     leader: Option<String>,
 }
 
-impl TransferArgs {
-    pub(crate) async fn run(self, output: Output) -> Result<()> {
-        let node = self.node.endpoint()?;
-        let own = async || ask_one(&node.http, node.url.as_str()).await;
-        // If the status cannot be read, the request below fails with the reason.
-        if !self.force
-            && let Ok(before) = own().await
-        {
-            patiently(async || {
-                let own = own().await.map_err(eyre::Report::msg)?;
-                let peers = ask_peers(&own).await?;
-                check_successor(&own, before.chain.latest, &peers, self.to.as_deref())
-            })
-            .await?;
-        }
-        node.call::<bool>("admin_transfer", json!([self.to])).await?;
-        let start = Instant::now();
-        let leader = loop {
-            let Status { leader: Leader { is_leader, leader }, consensus } = status(&node).await?;
-            // The proposer of a later round becomes the leader only when its block is certified.
-            if !is_leader && consensus.round == 0 {
-                break leader;
-            }
-            if start.elapsed() >= self.timeout {
-                break None;
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        };
-        let waited_ms = u64::try_from(start.elapsed().as_millis())?;
-        output.show(&Transferred { leader: leader.clone(), waited_ms }, |_| match &leader {
-            Some(leader) => format!("{} leads\n", ande_client::text::plain(leader)),
-            None => format!("the node still leads after {waited_ms} ms\n"),
-        })?;
-        if leader.is_some() { Ok(()) } else { Err(BadNews.into()) }
+/// Asks the leader to hand over to the validator `to`, or to the next one, and waits up to
+/// `timeout`. Without `force`, fails if the successor is not fit to lead.
+pub async fn transfer(
+    node: &OpsEndpoint,
+    to: Option<&str>,
+    timeout: Duration,
+    force: bool,
+) -> Result<Transferred> {
+    if !force {
+        check_with_peers(node, |own, head, peers| check_successor(own, head, peers, to)).await?;
     }
+    node.call::<bool>("admin_transfer", json!([to])).await?;
+    let start = Instant::now();
+    let leader = loop {
+        let Status { leader: Leader { is_leader, leader }, consensus } = status(node).await?;
+        // The proposer of a later round becomes the leader only when its block is certified.
+        if !is_leader && consensus.round == 0 {
+            break leader;
+        }
+        if start.elapsed() >= timeout {
+            break None;
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    };
+    let waited_ms = u64::try_from(start.elapsed().as_millis())?;
+    Ok(Transferred { leader, waited_ms })
 }
 
 async fn status(node: &OpsEndpoint) -> Result<Status> {
-    let answer = node.http.get(node.url.join("/status")?).send().await?.error_for_status();
-    answer?.json().await.wrap_err("cannot read the node's status")
+    let response = node.http.get(node.url.join("/status")?).send().await?.error_for_status();
+    response?.json().await.wrap_err("cannot read the node's status")
 }
 
 /// Requires the named validator, or else any other validator, to be fit to lead. The node itself
@@ -123,7 +83,7 @@ fn check_successor(own: &NodeStatus, head: u64, peers: &[Asked], to: Option<&str
             && to.is_none_or(|to| to.parse() == Ok(it.signer) || it.name.as_deref() == Some(to))
     };
     let obstacles = own.validators().iter().filter(is_candidate).map(|it| {
-        let why = Fitness::new(own, head).of_validator(peers, it, Role::Leader)?;
+        let why = Fitness::new(own, head).validator_obstacle(peers, it, Role::Leader)?;
         Some(format!("{} {why}", named(it)))
     });
     match obstacles.collect::<Option<Vec<_>>>() {

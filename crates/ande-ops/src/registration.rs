@@ -1,4 +1,4 @@
-//! Checks that `ande validator` runs before it sends a transaction: what the node or `ande doctor`
+//! Checks that run before a validator's owner sends a transaction: what the node or the doctor
 //! would reject afterwards, and the contract does not.
 
 use std::time::Duration;
@@ -8,50 +8,59 @@ use alloy::{
     providers::Provider as _,
 };
 use ande_client::{
+    provider::local_url,
     send::refused,
     text::{note, plain},
+    validator::Owner,
+    validators::{RegisteredValidator, list},
+    voting_key,
 };
 use ande_config::NodeConfig;
 use ande_haproxy::{Backend, Trust};
 use ande_http_client::is_loopback;
 use ande_l1::L1Client;
-use clap::Args;
 use eyre::{Result, WrapErr as _, bail, ensure};
 use url::Url;
 
-use super::owner::Owner;
 use crate::{
-    config_file::local_url,
-    deployment::{ChainArgs, check_node_starts},
-    nodes::{Fitness, Role, ask_one, direct_client},
-    validators::{RegisteredValidator, list},
-    voting_key,
+    fitness::{Fitness, Role},
+    nodes::{ask_one, direct_client},
+    startup::check_node_starts,
 };
 
 /// Timeout for the status of the validator's node.
 const STATUS_TIMEOUT: Duration = Duration::from_secs(3);
 const NOT_SENT: &str = "nothing was sent (--force skips this check)";
 
-#[derive(Debug, Args)]
-pub(crate) struct Checks {
-    /// Skip the checks of the node, its configuration and the validator set
-    #[arg(long)]
-    force: bool,
+/// The checks of one transaction.
+#[derive(Debug)]
+pub struct Checks {
+    /// Skip all checks.
+    pub force: bool,
+    /// The configuration of the validator's node, without which the node is not checked.
+    pub config: Option<NodeConfig>,
 }
 
 impl Checks {
+    /// Before a validator registers with a node ID and an endpoint.
+    pub async fn registering(&self, owner: &Owner, node: (B256, &str)) -> Result<()> {
+        self.publishing(owner, node).await?;
+        self.staking(owner).await?;
+        self.earning(owner).await
+    }
+
     /// Before stake is locked: the configured node must be able to start with these contracts.
-    pub(crate) async fn staking(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
-        let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
-        let mut config = config.since_contract();
+    pub async fn staking(&self, owner: &Owner) -> Result<()> {
+        let Some(config) = self.config.as_ref().filter(|_| !self.force) else { return Ok(()) };
+        let mut config = config.clone().since_contract();
         config.l1.rpc_urls = vec![owner.deployment.url.clone()];
         config.l1.consensus = *owner.deployment.consensus.address();
         check_node_starts(&config).await.wrap_err(NOT_SENT)
     }
 
     /// Before an account takes over a validator: its tips must not fall to the voting key.
-    pub(crate) async fn earning(&self, chain: &ChainArgs, owner: &Owner) -> Result<()> {
-        let config = chain.node()?.filter(|it| !self.force && it.fee_recipient.is_none());
+    pub async fn earning(&self, owner: &Owner) -> Result<()> {
+        let config = self.config.as_ref().filter(|it| !self.force && it.fee_recipient.is_none());
         let Some(NodeConfig { l1, .. }) = config else { return Ok(()) };
         let url = std::slice::from_ref(&owner.deployment.url);
         let chain_id = owner.deployment.consensus.provider().get_chain_id().await?;
@@ -65,12 +74,7 @@ impl Checks {
     }
 
     /// Before a node ID and endpoint are published, which the contract allows once per epoch.
-    pub(crate) async fn publishing(
-        &self,
-        chain: &ChainArgs,
-        owner: &Owner,
-        (node_id, endpoint): (B256, &str),
-    ) -> Result<()> {
+    pub async fn publishing(&self, owner: &Owner, (node_id, endpoint): (B256, &str)) -> Result<()> {
         if self.force {
             return Ok(());
         }
@@ -87,8 +91,8 @@ impl Checks {
                     other.id
                 );
             }
-            match chain.node()? {
-                Some(config) => is_configured_node(&config, node_id, endpoint).await,
+            match &self.config {
+                Some(config) => is_configured_node(config, node_id, endpoint).await,
                 None => Ok(()),
             }
         };
@@ -96,7 +100,7 @@ impl Checks {
     }
 
     /// Before an exit: the contract cannot freeze an empty validator set, so the chain would stall.
-    pub(crate) async fn exiting(&self, owner: &Owner) -> Result<()> {
+    pub async fn exiting(&self, owner: &Owner) -> Result<()> {
         let consensus = &owner.deployment.consensus;
         let Some(own) = owner.validator().await?.filter(|_| !self.force) else { return Ok(()) };
         let all = list(&owner.deployment).await?;
@@ -118,9 +122,9 @@ impl Checks {
     }
 
     /// Before a validator gets its duties back: its node must be able to do them.
-    pub(crate) async fn returning(&self, chain: &ChainArgs) -> Result<()> {
-        let Some(config) = chain.node()?.filter(|_| !self.force) else { return Ok(()) };
-        let signer = voting_key::address(&config);
+    pub async fn returning(&self) -> Result<()> {
+        let Some(config) = self.config.as_ref().filter(|_| !self.force) else { return Ok(()) };
+        let signer = voting_key::address(config);
         let answer = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(config.ops_listen)).await;
         let own = answer.clone().unwrap_or_default();
         // The owner may be unable to read the node's key.

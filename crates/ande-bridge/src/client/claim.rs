@@ -1,50 +1,39 @@
-//! `ande bridge claim`.
+//! Performs the L1 steps of a withdrawal: the record, the claim and the collection of a debt.
 
 use std::time::Instant;
 
 use alloy::{primitives::Address, rpc::types::TransactionReceipt, sol_types::SolCall as _};
-use ande_client::{send::Call, text::note};
+use ande_client::{send::Call, sender::Sender, text::note, wait::poll_again};
 use ande_contracts::AndeBridge;
-use clap::Args;
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::{
-    client::BridgeClient,
+    connection::BridgeClient,
     debt::Debt,
-    sending::{Done, SendArgs, poll_again},
+    transfer::Outcome,
     withdrawal_status::{State, Withdrawal, claimed},
 };
-use crate::{output::Output, sender::Sender};
 
-#[derive(Debug, Args)]
-pub(super) struct ClaimArgs {
-    /// Number of the withdrawal or message
-    number: u64,
-    #[command(flatten)]
-    send: SendArgs,
-}
-
-impl ClaimArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
-        let found = client.withdrawal(self.number).await?;
-        self.send.claim((&client, &sender), (self.number, found), &mut done).await?;
-        done.show(sender, "withdrawal", output).await
+impl BridgeClient {
+    /// Performs the next step of a withdrawal, or all remaining steps with `wait`.
+    pub async fn claim(&self, sender: &Sender, number: u64, wait: bool) -> Result<Outcome> {
+        let mut done = Outcome::default();
+        self.advance(sender, (number, self.withdrawal(number).await?), wait, &mut done).await?;
+        Ok(done)
     }
-}
 
-impl SendArgs {
-    /// Performs the next step of a withdrawal, or all remaining steps with `--wait`.
-    pub(super) async fn claim(
+    /// Like [`Self::claim`], for a withdrawal that was just read.
+    pub(super) async fn advance(
         &self,
-        (client, sender): (&BridgeClient, &Sender),
+        sender: &Sender,
         (number, mut found): (u64, Withdrawal),
-        done: &mut Done,
+        wait: bool,
+        done: &mut Outcome,
     ) -> Result<()> {
-        let (bridge, l1) = (*client.bridge.address(), &self.endpoints.l1_rpc);
+        let (bridge, l1) = (*self.bridge.address(), &self.l1_rpc);
         done.number = Some(number).filter(|_| sender.sends());
-        if self.wait && found.state < State::Ready {
-            found = wait_until_ready(client, number, found).await?;
+        if wait && found.state < State::Ready {
+            found = wait_until_ready(self, number, found).await?;
             if found.state == State::Claimed && !found.debt().is_some_and(Debt::can_collect) {
                 // Another account has claimed on behalf of the recipient.
                 (done.state, done.is_short) = (found.words(), found.debt().is_some());
@@ -58,13 +47,13 @@ impl SendArgs {
             done.state = "its root is recorded; claim again after the delay".to_owned();
             let Some(input) = input else {
                 let waits = || format!("withdrawal {number} {}", found.words());
-                let newest = client.root_record(None).await.wrap_err_with(waits)?;
+                let newest = self.root_record(None).await.wrap_err_with(waits)?;
                 ensure!(
                     newest.height > found.block_number,
                     "{}: its batch is not settled yet",
                     waits()
                 );
-                return self.record(client, sender, newest).await.wrap_err_with(waits);
+                return self.record(sender, newest).await.wrap_err_with(waits);
             };
             return sender.send(l1, Call::raw(bridge, input)).await.map(drop);
         }
@@ -72,12 +61,12 @@ impl SendArgs {
             return Ok(());
         };
         let debt = match found.message.payment(bridge).filter(|it| leaves_debt(&receipt, *it)) {
-            Some((by, to)) => client.debt(by, to).await.wrap_err_with(|| {
+            Some((by, to)) => self.debt(by, to).await.wrap_err_with(|| {
                 format!("withdrawal {number} is claimed, but the amount still owed is unknown")
             })?,
             None => None,
         };
-        (done.state, done.is_short) = (claimed(debt.as_ref()), self.wait && debt.is_some());
+        (done.state, done.is_short) = (claimed(debt.as_ref()), wait && debt.is_some());
         Ok(())
     }
 }

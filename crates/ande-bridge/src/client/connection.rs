@@ -1,56 +1,37 @@
 //! Connects to the L1 bridge and the L2 gate.
 
-use alloy::{
-    contract::Error as CallError,
-    eips::BlockId,
-    providers::{DynProvider, Provider as _},
-};
+use alloy::providers::{DynProvider, Provider as _};
+use ande_client::provider::l1_time;
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
 use ande_execution::GATE;
-use ande_l1::BridgeCapabilities;
-use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
+use eyre::{Context as _, Result, ensure};
 use url::Url;
 
 use super::trust::TrustedBridge;
+use ande_l1::BridgeCapabilities;
 
 /// JSON-RPC error code for pruned history (EIP-4444).
 pub(super) const PRUNED: i64 = 4444;
 
-/// The L2 and L1 endpoints, and the bridge between them.
-#[derive(Debug, Args)]
-pub(super) struct Endpoints {
-    /// JSON-RPC endpoint of a rollup node
-    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
-    pub(super) node: Url,
-    /// L1 JSON-RPC endpoint
-    #[arg(
-        long,
-        value_name = "URL",
-        env = "CONSENSUS_RPC_URL",
-        hide_env_values = true,
-        default_value = "http://127.0.0.1:18545"
-    )]
-    pub(super) l1_rpc: Url,
-    #[command(flatten)]
-    pub(super) trusted: TrustedBridge,
-}
-
-pub(super) struct BridgeClient {
+/// A connection to the bridge on L1 and to its gate on the rollup.
+#[derive(Debug)]
+pub struct BridgeClient {
     pub(super) bridge: AndeBridgeInstance<DynProvider>,
     pub(super) gate: AndeGateInstance<DynProvider>,
     pub(super) capabilities: BridgeCapabilities,
+    pub(super) node: Url,
+    pub(super) l1_rpc: Url,
 }
 
-impl Endpoints {
+impl BridgeClient {
     /// Connects to both chains for reading. Unless the user names the bridge, the node does.
-    pub(super) async fn open(&self) -> Result<BridgeClient> {
-        Ok(self.connect().await?.0)
+    pub async fn open(node: &Url, l1_rpc: &Url, trusted: &TrustedBridge) -> Result<Self> {
+        Ok(Self::connect(node, l1_rpc, trusted).await?.0)
     }
 
     /// Connects to both chains for sending. The node may name the bridge only on a development L1.
-    pub(super) async fn open_to_send(&self) -> Result<BridgeClient> {
-        let (client, is_trusted) = self.connect().await?;
+    pub async fn open_to_send(node: &Url, l1_rpc: &Url, trusted: &TrustedBridge) -> Result<Self> {
+        let (client, is_trusted) = Self::connect(node, l1_rpc, trusted).await?;
         ensure!(
             is_trusted || ande_l1::is_development_chain(client.bridge.provider()).await?,
             "only the rollup node names the bridge, and a dishonest node could name a contract \
@@ -62,8 +43,7 @@ impl Endpoints {
 
     /// Checks that the gate names this L1 and the user's bridge. Also returns whether the user
     /// names a bridge.
-    async fn connect(&self) -> Result<(BridgeClient, bool)> {
-        let Self { node, l1_rpc, trusted } = self;
+    async fn connect(node: &Url, l1_rpc: &Url, trusted: &TrustedBridge) -> Result<(Self, bool)> {
         let [l2, l1] =
             [ande_client::provider::provider(node)?, ande_client::provider::provider(l1_rpc)?];
         let code = l2.get_code_at(GATE).await;
@@ -82,7 +62,7 @@ impl Endpoints {
         let wanted = gate.otherChainId().call().await?;
         ensure!(got == wanted, "the bridge is on chain {wanted}, but --l1-rpc serves chain {got}");
         let bridge = gate.bridge().call().await?;
-        let trusted = trusted.address(got).await?;
+        let trusted = trusted.address(got)?;
         if let Some(trusted) = trusted {
             ensure!(
                 bridge == trusted,
@@ -97,11 +77,10 @@ impl Endpoints {
         );
         let (bridge, capabilities) =
             (AndeBridgeInstance::new(bridge, l1), BridgeCapabilities::from_code(&code));
-        Ok((BridgeClient { bridge, gate, capabilities }, trusted.is_some()))
+        let (node, l1_rpc) = (node.clone(), l1_rpc.clone());
+        Ok((Self { bridge, gate, capabilities, node, l1_rpc }, trusted.is_some()))
     }
-}
 
-impl BridgeClient {
     /// Returns the rollup's chain ID as L1 has it, for signing transactions on the rollup.
     pub(super) async fn l2_chain_id(&self) -> Result<u64> {
         Ok(self.bridge.otherChainId().call().await?)
@@ -109,45 +88,11 @@ impl BridgeClient {
 
     /// Returns the timestamp of the latest L1 block.
     pub(super) async fn l1_time(&self) -> Result<u64> {
-        let block = self.bridge.provider().get_block(BlockId::latest()).await?;
-        Ok(block.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp)
+        l1_time(self.bridge.provider()).await
     }
 
     /// Returns whether the bridge has ended. A bridge without an exit cannot end.
     pub(super) async fn has_ended(&self) -> Result<bool> {
         Ok(self.capabilities.has_exit() && self.bridge.hasEnded().call().await?)
-    }
-}
-
-/// Returns `None` if the call reverted. Any other failure stays an error, so that an outage never
-/// skips a check.
-pub(crate) fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
-    // Clients differ in how they report a revert without data.
-    let is_revert = |text: &str| text.to_lowercase().contains("revert");
-    match result {
-        Err(CallError::TransportError(error))
-            if error.as_error_resp().is_some_and(|it| {
-                is_revert(&it.message) || it.data.as_ref().is_some_and(|it| is_revert(it.get()))
-            }) =>
-        {
-            Ok(None)
-        }
-        result => Ok(Some(result?)),
-    }
-}
-
-/// Returns `None` if a call to an untrusted contract failed in any way, such as by running out of
-/// gas or returning garbage. A missing response or a rate limit stays an error.
-pub(super) fn unless_failed<T>(result: Result<T, CallError>) -> Result<Option<T>> {
-    match result {
-        Err(CallError::TransportError(error))
-            if error.as_error_resp().is_none_or(|it| {
-                // A contract chooses its revert reason, which can look like a rate limit.
-                it.is_retry_err() && !it.message.contains("revert")
-            }) =>
-        {
-            Err(error.into())
-        }
-        result => Ok(result.ok()),
     }
 }

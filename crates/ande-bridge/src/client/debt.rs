@@ -5,16 +5,13 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_client::amount::format_tokens;
+use ande_client::{amount::format_tokens, provider::unless_failed};
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeTokenBridge};
 use ande_l1::token_bridge_queues_debts;
 use eyre::Result;
 use serde::Serialize;
 
-use super::{
-    client::{BridgeClient, unless_failed},
-    token::Unit,
-};
+use super::{connection::BridgeClient, token::Unit};
 
 /// The amount that the bridge or a token bridge owes an account.
 #[derive(Debug, Serialize)]
@@ -100,7 +97,8 @@ impl Debt {
 mod tests {
     use ande_client::amount::wei;
 
-    use super::{super::test_support::Responses, *};
+    use super::*;
+    use crate::client::test_support::Responses;
 
     /// Reads a debt of 30 ether from a bridge with these `leftToday`, `collectable` and `backlog`.
     async fn debt(left: u64, queue: Option<(u64, u64)>) -> Debt {

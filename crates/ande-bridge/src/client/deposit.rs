@@ -1,4 +1,4 @@
-//! `ande bridge deposit`.
+//! Checks and sends a deposit from L1 to the rollup.
 
 use std::time::Instant;
 
@@ -6,25 +6,24 @@ use alloy::{
     primitives::{Address, B256, U256},
     rpc::types::TransactionReceipt,
 };
-use ande_client::{amount::parse_tokens, send::Call, text::note};
+use ande_client::{amount::parse_tokens, send::Call, sender::Sender, text::note, wait::poll_again};
 use ande_contracts::{AndeBridge, AndeToken, AndeTokenBridge};
 use eyre::{Context as _, ContextCompat as _, Result};
 
 use super::{
-    client::BridgeClient,
+    connection::BridgeClient,
     deposit_status::Deposit,
     outlook::Outlook,
-    sending::{Done, poll_again},
     token::{Pair, erc20},
-    transfer::{TransferArgs, check_accepts_ether, check_balance},
+    transfer::{Outcome, Transfer, check_accepts_ether, check_balance},
 };
-use crate::{output::Output, sender::Sender};
 
-impl TransferArgs {
-    pub(super) async fn deposit(self, output: Output) -> Result<()> {
-        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
+impl Transfer {
+    /// Checks and sends a deposit from L1 to the rollup.
+    pub async fn deposit(&self, client: &BridgeClient, sender: &Sender) -> Result<Outcome> {
+        let mut done = Outcome::default();
         let (l1, rollup) = (client.bridge.provider(), client.gate.provider());
-        let outlook = Outlook::read(&client).await?;
+        let outlook = Outlook::read(client).await?;
         outlook.check_deposit(self.force)?;
         self.check_rollup(rollup).await?;
         let to = self.recipient(sender.address(), l1, rollup).await?;
@@ -33,10 +32,10 @@ impl TransferArgs {
             outlook.check_not_paused()?;
         }
         let receipt = match self.token {
-            Some(token) => self.deposit_tokens((&client, &sender), token, to).await?,
-            None => self.deposit_ether((&client, &sender), to).await?,
+            Some(token) => self.deposit_tokens((client, sender), token, to).await?,
+            None => self.deposit_ether((client, sender), to).await?,
         };
-        let Some(receipt) = receipt else { return done.show(sender, "deposit", output).await };
+        let Some(receipt) = receipt else { return Ok(done) };
         let hash = receipt.transaction_hash;
         let sent = client.sent_in(&receipt).pop();
         let number = sent.wrap_err_with(|| format!("{hash} sent no deposit"))?.number;
@@ -45,25 +44,25 @@ impl TransferArgs {
             "{}; track it with: ande bridge status --deposit {hash}",
             Deposit::default().words()
         );
-        if self.send.wait {
+        if self.wait {
             note(&format!("deposit {number} {}", done.state));
-            wait_for_arrival(&client, hash, &mut done).await.wrap_err_with(|| {
+            wait_for_arrival(client, hash, &mut done).await.wrap_err_with(|| {
                 format!("deposit {number} was sent as {hash}: do not send it again")
             })?;
         }
-        done.show(sender, "deposit", output).await
+        Ok(done)
     }
 
     async fn deposit_ether(
         &self,
-        (BridgeClient { bridge, gate, .. }, sender): (&BridgeClient, &Sender),
+        (BridgeClient { bridge, gate, l1_rpc, .. }, sender): (&BridgeClient, &Sender),
         to: Address,
     ) -> Result<Option<TransactionReceipt>> {
         let amount = parse_tokens(&self.amount)?;
         check_accepts_ether((gate.provider(), *gate.address()), to, amount, self.force).await?;
         let value = amount.saturating_add(bridge.fee().call().await?);
         let call = Call::new(*bridge.address(), &AndeBridge::depositCall { to });
-        sender.send(&self.send.endpoints.l1_rpc, call.value(value)).await
+        sender.send(l1_rpc, call.value(value)).await
     }
 
     async fn deposit_tokens(
@@ -77,7 +76,7 @@ impl TransferArgs {
         // The queue keeps the whole value. If the fee rises first, the deposit reverts.
         let fee = client.bridge.fee().call().await?;
         let call = Call::new(pair.token_bridge, &AndeTokenBridge::depositCall { to, amount });
-        sender.send(&self.send.endpoints.l1_rpc, call.value(fee)).await
+        sender.send(&client.l1_rpc, call.value(fee)).await
     }
 
     /// Approves exactly the amount, unless the allowance covers it already. The return value is not
@@ -105,14 +104,14 @@ impl TransferArgs {
                 note(&format!("approving {} for {spender}", pair.unit.format(value)));
             }
             let call = Call::new(pair.token, &AndeToken::approveCall { spender, value });
-            sender.send(&self.send.endpoints.l1_rpc, call).await?;
+            sender.send(&client.l1_rpc, call).await?;
         }
         Ok(())
     }
 }
 
 /// Polls by transaction hash, because an L1 reorg can give the number to another deposit.
-async fn wait_for_arrival(client: &BridgeClient, hash: B256, done: &mut Done) -> Result<()> {
+async fn wait_for_arrival(client: &BridgeClient, hash: B256, done: &mut Outcome) -> Result<()> {
     let since = Instant::now();
     loop {
         let found = poll_again(since, async || client.deposits_of(hash).await).await?.pop();

@@ -10,12 +10,12 @@ use ande_execution::GATE;
 use eyre::{Result, bail, ensure};
 use serde::{Deserialize, Serialize};
 
-use super::{client::BridgeClient, outlook::ENDED};
+use super::{connection::BridgeClient, outlook::ENDED};
 
 /// Status of a message from L1 to the rollup.
 #[derive(Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all(deserialize = "camelCase"))]
-pub(super) struct Deposit {
+pub struct Deposit {
     block_number: Option<u64>,
     pub(super) delivered: bool,
     retry: Option<Bytes>,
@@ -29,7 +29,8 @@ impl Deposit {
         self.block_number.is_none() && !self.bridge_ended
     }
 
-    pub(super) fn words(&self) -> String {
+    /// Describes the status and the next step.
+    pub fn words(&self) -> String {
         match (self.block_number, &self.retry) {
             _ if self.bridge_ended => ENDED.to_owned(),
             (None, _) => "arrives once its L1 block is final".to_owned(),
@@ -44,17 +45,20 @@ impl Deposit {
 /// A message that an L1 transaction sent. A token deposit goes from the token's L1 contract to its
 /// rollup contract, with an amount of zero.
 #[derive(Debug, Serialize)]
-pub(super) struct SentDeposit {
-    pub(super) number: u64,
+pub struct SentDeposit {
+    /// The message's number.
+    pub number: u64,
     from: Address,
     to: Address,
     amount: U256,
+    /// The message's status on the rollup.
     #[serde(flatten)]
-    pub(super) status: Deposit,
+    pub status: Deposit,
 }
 
 impl BridgeClient {
-    pub(super) async fn deposit(&self, number: u64) -> Result<Deposit> {
+    /// Reads the status of a message from L1 to the rollup.
+    pub async fn deposit(&self, number: u64) -> Result<Deposit> {
         ensure!(number < self.bridge.sent().call().await?, "the bridge has no deposit {number}");
         let found: Option<Deposit> =
             self.gate.provider().client().request("ande_getDeposit", (number,)).await?;
@@ -68,7 +72,7 @@ impl BridgeClient {
     }
 
     /// Returns all messages that an L1 transaction sent, at least one.
-    pub(super) async fn deposits_of(&self, hash: B256) -> Result<Vec<SentDeposit>> {
+    pub async fn deposits_of(&self, hash: B256) -> Result<Vec<SentDeposit>> {
         let Some(receipt) = self.bridge.provider().get_transaction_receipt(hash).await? else {
             bail!(
                 "L1 has no receipt for {hash}: the transaction is pending, was replaced, is not \
@@ -100,10 +104,8 @@ mod tests {
     use alloy::{primitives::Bloom, sol_types::SolEvent as _};
     use serde_json::{Value, json};
 
-    use super::{
-        super::test_support::{BRIDGE, Responses},
-        *,
-    };
+    use super::*;
+    use crate::client::test_support::{BRIDGE, Responses};
 
     /// A receipt with a `Sent` event for each emitter and number.
     fn receipt(status: &str, events: &[(Address, u64)]) -> Value {

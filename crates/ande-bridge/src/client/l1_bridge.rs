@@ -1,6 +1,6 @@
 //! Connects to the bridge on L1 for the commands that must work without a running rollup.
 
-use std::{path::PathBuf, time::Duration};
+use std::time::Duration;
 
 use alloy::{
     eips::BlockId,
@@ -9,57 +9,53 @@ use alloy::{
     sol_types::SolCall,
 };
 use ande_client::provider::provider;
-use ande_config::{Genesis, NodeConfig, Overrides};
+use ande_config::NodeConfig;
 use ande_contracts::AndeBridge;
 use ande_forks::date;
 use ande_l1::{BridgeCapabilities, L1Client};
-use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-use super::{client::Endpoints, trust::TrustedBridge};
+use super::{connection::BridgeClient, trust::TrustedBridge};
 
 /// Timeout for one L1 request.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
-/// Selects the bridge and the source of the rollup's state.
-#[derive(Debug, Args)]
-pub(super) struct Target {
-    /// JSON-RPC endpoint of a rollup node
-    #[arg(long, value_name = "URL", required_unless_present_any = ["config", "bridge", "network"])]
-    pub(super) node: Option<Url>,
-    /// Configuration file of a stopped or restored node, instead of --node
-    #[arg(long, short, value_name = "FILE", conflicts_with = "node")]
-    config: Option<PathBuf>,
-    #[command(flatten)]
-    trusted: TrustedBridge,
-    /// L1 JSON-RPC endpoint [default: l1.rpc_urls of --config]
-    #[arg(
-        long,
-        value_name = "URL",
-        env = "CONSENSUS_RPC_URL",
-        hide_env_values = true,
-        required_unless_present = "config"
-    )]
-    l1_rpc: Option<Url>,
+/// A connection to L1 and the address of the bridge.
+#[derive(Debug)]
+pub struct L1Bridge {
+    /// The bridge's address.
+    pub address: Address,
+    pub(super) client: L1Client,
+    pub(super) provider: DynProvider,
+    /// The L1 endpoint.
+    pub url: Url,
 }
 
-impl Target {
-    /// Loads `--config`, with `--l1-rpc` in place of its endpoints.
-    pub(super) fn config(&self) -> Result<Option<NodeConfig>> {
-        let Some(file) = &self.config else { return Ok(None) };
-        let mut config = ande_config::load(file, &Overrides::default())?;
-        if let Some(url) = &self.l1_rpc {
-            config.l1.rpc_urls = vec![url.clone()];
-        }
-        Ok(Some(config))
-    }
+/// The bridge's progress towards its end.
+#[derive(Debug)]
+pub struct Ending {
+    /// Whether the bridge has ended.
+    pub has_ended: bool,
+    /// The time from which anyone can end the bridge; 0 if it has never had a deposit.
+    pub ends_at: u64,
+    /// The exit block; 0 if no record is ready.
+    pub height: u64,
+    /// The state root of the exit block; zero if no record is ready.
+    pub state_root: B256,
+}
 
-    /// Finds the bridge and connects to it.
-    pub(super) async fn open(&self) -> Result<L1Bridge> {
-        let config = self.config()?;
-        let l1 = config.as_ref().and_then(NodeConfig::contracts);
-        let url = self.l1_rpc.as_ref().or(l1.and_then(|l1| l1.rpc_urls.first()));
+impl L1Bridge {
+    /// Connects to the bridge through `l1_rpc`, or else through the configured L1 endpoint. The
+    /// rollup `node` may name the bridge only on a development L1.
+    pub async fn open(
+        config: Option<&NodeConfig>,
+        l1_rpc: Option<&Url>,
+        node: Option<&Url>,
+        trusted: &TrustedBridge,
+    ) -> Result<Self> {
+        let l1 = config.and_then(NodeConfig::contracts);
+        let url = l1_rpc.or(l1.and_then(|l1| l1.rpc_urls.first()));
         let url = url.wrap_err("the configuration has no L1 endpoint: pass --l1-rpc")?.clone();
         let got = provider(&url)?.get_chain_id().await;
         let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
@@ -67,44 +63,16 @@ impl Target {
         if let Some(wanted) = l1.map(|l1| l1.chain_id).filter(|wanted| *wanted != got) {
             bail!("l1.chain_id is {wanted}, but the L1 endpoint serves chain {got}");
         }
-        let trusted = match &config {
-            Some(config) if self.trusted.bridge.is_none() => Some(
-                Genesis::read(config)?.bridge().wrap_err("the chain's genesis has no bridge")?,
-            ),
-            _ => self.trusted.address(got).await?,
-        };
-        let address = match (trusted, self.node.clone()) {
+        let address = match (trusted.address(got)?, node) {
             (Some(address), _) => address,
             (None, Some(node)) => {
-                let (l1_rpc, trusted) = (url.clone(), TrustedBridge::default());
-                *Endpoints { node, l1_rpc, trusted }.open_to_send().await?.bridge.address()
+                *BridgeClient::open_to_send(node, &url, trusted).await?.bridge.address()
             }
             (None, None) => bail!("no chain given: pass --network, --config or --bridge"),
         };
-        L1Bridge::connect(url, address).await
+        Self::connect(url, address).await
     }
-}
 
-/// A connection to L1 and the address of the bridge.
-pub(super) struct L1Bridge {
-    pub(super) address: Address,
-    pub(super) client: L1Client,
-    pub(super) provider: DynProvider,
-    pub(super) url: Url,
-}
-
-/// The bridge's progress towards its end.
-pub(super) struct Ending {
-    pub(super) has_ended: bool,
-    /// The time from which anyone can end the bridge; 0 if it has never had a deposit.
-    pub(super) ends_at: u64,
-    /// The exit block; 0 if no record is ready.
-    pub(super) height: u64,
-    /// The state root of the exit block; zero if no record is ready.
-    pub(super) state_root: B256,
-}
-
-impl L1Bridge {
     pub(super) async fn connect(url: Url, address: Address) -> Result<Self> {
         let provider = provider(&url)?;
         let chain_id = provider.get_chain_id().await;
@@ -132,7 +100,7 @@ impl L1Bridge {
     ///
     /// # Errors
     /// The bridge has no exit, or a successor has taken over.
-    pub(super) async fn ending(&self) -> Result<Ending> {
+    pub async fn ending(&self) -> Result<Ending> {
         let capabilities =
             BridgeCapabilities::read(&self.client, self.address, BlockId::latest()).await?;
         ensure!(
@@ -155,7 +123,7 @@ impl L1Bridge {
 
 impl Ending {
     /// Describes the exit state.
-    pub(super) fn state_words(&self) -> String {
+    pub fn state_words(&self) -> String {
         match self.state_root.is_zero() {
             true => {
                 "none, because no record has become ready: every deposit goes back to its sender"
@@ -166,7 +134,7 @@ impl Ending {
     }
 
     /// Says when the bridge can be ended.
-    pub(super) fn time_words(&self) -> String {
+    pub fn time_words(&self) -> String {
         match self.ends_at {
             0 => "the bridge has never had a deposit, so it cannot be ended".to_owned(),
             time => format!(

@@ -5,7 +5,7 @@ use ande_forks::date;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use super::client::BridgeClient;
+use super::connection::BridgeClient;
 
 pub(super) const ENDED: &str = "the bridge has ended; recover your funds with `ande bridge exit`";
 /// A deposit needs `--force` if anyone can end the bridge within this many days.
@@ -13,11 +13,12 @@ const END_MARGIN_DAYS: u64 = 7;
 
 /// Times are Unix seconds.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Outlook {
+pub struct Outlook {
     /// The timestamp of the latest L1 block.
     #[serde(skip)]
     now: u64,
-    pub(super) delay_seconds: u64,
+    /// The withdrawal delay.
+    pub delay_seconds: u64,
     paused_until: Option<u64>,
     successor: Option<Address>,
     moves_at: Option<u64>,
@@ -103,7 +104,7 @@ impl Outlook {
     }
 
     /// Returns the rows for `ande bridge status`.
-    pub(super) fn rows(&self) -> Vec<(&'static str, String)> {
+    pub fn rows(&self) -> Vec<(&'static str, String)> {
         let from = |(next, time): (Address, u64)| format!("{next} from {}", date(time));
         let ends = self.ends_at.filter(|_| !self.has_ended && !self.has_moved).map(|time| {
             format!("anyone can end the bridge from {}; new records postpone this", date(time))

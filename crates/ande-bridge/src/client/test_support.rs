@@ -1,4 +1,4 @@
-//! Scripted endpoints for the unit tests of the bridge commands.
+//! Scripted endpoints for the unit tests of the client.
 
 use alloy::{
     primitives::{Address, Bytes},
@@ -10,7 +10,7 @@ use ande_contracts::{AndeBridge, AndeGate};
 use ande_l1::BridgeCapabilities;
 use serde::Serialize;
 
-use super::client::BridgeClient;
+use super::connection::BridgeClient;
 
 pub(super) const BRIDGE: Address = Address::repeat_byte(0xb1);
 
@@ -56,6 +56,8 @@ impl Responses {
             bridge: AndeBridge::new(BRIDGE, l1),
             gate: AndeGate::new(ande_execution::GATE, rollup),
             capabilities: BridgeCapabilities::from_code(code),
+            node: "http://rollup.invalid".parse().unwrap(),
+            l1_rpc: "http://l1.invalid".parse().unwrap(),
         }
     }
 }

@@ -5,17 +5,17 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     sol_types::SolValue as _,
 };
-use ande_client::amount::format_units;
+use ande_client::{amount::format_units, provider::unless_failed};
 use ande_contracts::{
     AndeTokenFactory::AndeTokenFactoryInstance, AndeTokenGate::AndeTokenGateInstance,
 };
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use super::client::{BridgeClient, unless_failed};
+use super::connection::BridgeClient;
 
 /// Maximum decimals that `AndeTokenFactory` accepts.
-pub(super) const MAX_DECIMALS: u8 = 36;
+pub const MAX_DECIMALS: u8 = 36;
 /// Maximum number of characters shown of a name or symbol.
 const MAX_TEXT: usize = 64;
 
@@ -26,9 +26,10 @@ pub(super) fn erc20(token: Address, chain: &DynProvider) -> AndeTokenGateInstanc
 
 /// How a token describes itself. The texts are safe to print.
 #[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct Unit {
+pub struct Unit {
     pub(super) name: String,
-    pub(super) symbol: String,
+    /// Empty if the token reports no symbol.
+    pub symbol: String,
     /// `None` if the token does not report them.
     pub(super) decimals: Option<u8>,
 }
@@ -45,7 +46,7 @@ impl Unit {
     }
 
     /// Formats an amount. The symbol is quoted, so that a token cannot pass for ether.
-    pub(super) fn format(&self, amount: U256) -> String {
+    pub fn format(&self, amount: U256) -> String {
         match self.decimals {
             Some(decimals) => format!("{} {:?}", format_units(amount, decimals), self.symbol),
             None => format!("{amount} smallest units"),
@@ -67,17 +68,18 @@ fn text_of(response: &[u8]) -> String {
 
 /// A token and the two contracts that bridge it.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Pair {
+pub struct Pair {
     /// The token on L1.
-    pub(super) token: Address,
+    pub token: Address,
     /// The contract that locks the token on L1.
-    pub(super) token_bridge: Address,
+    pub token_bridge: Address,
     /// The token on the rollup.
-    pub(super) token_gate: Address,
+    pub token_gate: Address,
     /// Whether `token_gate` exists yet.
-    pub(super) is_deployed: bool,
+    pub is_deployed: bool,
+    /// The token's name, symbol and decimals.
     #[serde(flatten)]
-    pub(super) unit: Unit,
+    pub unit: Unit,
 }
 
 /// The bridge's token factory.
@@ -151,7 +153,8 @@ impl Factory<'_> {
 mod tests {
     use alloy::primitives::B256;
 
-    use super::{super::test_support::Responses, *};
+    use super::*;
+    use crate::client::test_support::Responses;
 
     #[test]
     fn token_texts_are_decoded_without_control_or_invisible_characters() {

@@ -1,47 +1,47 @@
-//! The arguments and checks that `ande bridge deposit` and `withdraw` share.
+//! The description of a deposit or a withdrawal, and the checks that both share.
 
 use alloy::{
     primitives::{Address, Bytes, U256},
     providers::{DynProvider, Provider as _},
     rpc::types::TransactionRequest,
 };
-use ande_client::{address::parse_address, amount::parse_units};
-use clap::Args;
+use ande_client::amount::parse_units;
 use eyre::{ContextCompat as _, Result, ensure};
-use serde::{Deserialize, de::IgnoredAny};
+use serde::{Deserialize, Serialize, de::IgnoredAny};
 
 use super::{
-    client::BridgeClient,
-    sending::SendArgs,
-    token::{MAX_DECIMALS, Pair, Unit, erc20},
+    connection::BridgeClient,
+    token::{Pair, Unit, erc20},
 };
 
-#[derive(Debug, Args)]
-pub(super) struct TransferArgs {
-    /// Amount of ether or of whole tokens, such as 0.5
-    #[arg(value_parser = check_amount)]
-    pub(super) amount: String,
-    /// Transfer this ERC-20 token instead of ether; pass its L1 address in both directions
-    #[arg(long, value_name = "L1_ADDRESS", value_parser = parse_address)]
-    pub(super) token: Option<Address>,
-    /// Recipient on the other chain [default: the sending account]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    to: Option<Address>,
-    /// Send even though the funds may be lost: the recipient cannot use them, a successor or
-    /// another verifier is pending, the bridge can be ended within 7 days, the rollup has left its
-    /// L1 contracts, the node is not ready, or it disagrees with L1 about the token's decimals
-    #[arg(long)]
-    pub(super) force: bool,
-    #[command(flatten)]
-    pub(super) send: SendArgs,
+/// A deposit or a withdrawal.
+#[derive(Debug, Default)]
+pub struct Transfer {
+    /// The amount in ether or whole tokens, as a decimal number.
+    pub amount: String,
+    /// The token's L1 address; `None` for ether.
+    pub token: Option<Address>,
+    /// The recipient on the other chain, unless it is the sending account.
+    pub to: Option<Address>,
+    /// Send even though the funds may be lost.
+    pub force: bool,
+    /// Wait until the funds arrive.
+    pub wait: bool,
 }
 
-/// Checks the syntax of an amount. Its value depends on the token's decimals.
-fn check_amount(text: &str) -> Result<String> {
-    parse_units(text, MAX_DECIMALS).map(|_| text.to_owned())
+/// The status of a message after a deposit, a withdrawal or a claim.
+#[derive(Debug, Default, Serialize)]
+pub struct Outcome {
+    /// The message's number; `None` if nothing was sent.
+    pub number: Option<u64>,
+    /// The status in words.
+    pub state: String,
+    /// Set when a wait ended before the full amount arrived.
+    #[serde(skip)]
+    pub is_short: bool,
 }
 
-impl TransferArgs {
+impl Transfer {
     /// Returns the recipient after checking that it can use the funds. A multisig on one chain
     /// usually does not exist on the other.
     pub(super) async fn recipient(
@@ -164,22 +164,14 @@ fn check_settles(status: &PublicStatus) -> Result<()> {
 
 #[cfg(test)]
 mod tests {
-    use clap::Parser;
     use serde_json::json;
 
-    use super::{
-        super::test_support::{BRIDGE, Responses},
-        *,
-    };
+    use super::*;
+    use crate::client::test_support::{BRIDGE, Responses};
 
     #[tokio::test]
     async fn a_node_cannot_multiply_an_amount_through_the_decimals() {
-        #[derive(Parser)]
-        struct Line {
-            #[command(flatten)]
-            args: TransferArgs,
-        }
-        let args = Line::parse_from(["deposit", "1"]).args;
+        let args = Transfer { amount: "1".into(), ..Transfer::default() };
         let [factory, token, token_bridge, token_gate, to] =
             [1, 2, 3, 4, 5].map(Address::repeat_byte);
         let amount = async |claimed: u16| {

@@ -1,4 +1,4 @@
-//! `ande bridge withdraw`.
+//! Checks and sends a withdrawal from the rollup to L1.
 
 use std::time::Instant;
 
@@ -6,46 +6,48 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
-use ande_client::{amount::parse_tokens, send::Call, text::note};
+use ande_client::{
+    amount::parse_tokens, provider::unless_failed, send::Call, sender::Sender, text::note,
+    wait::poll_again,
+};
 use ande_contracts::{AndeGate, AndeTokenGate};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use url::Url;
 
 use super::{
-    client::{BridgeClient, Endpoints, unless_failed},
+    connection::BridgeClient,
     outlook::Outlook,
-    sending::{Done, poll_again},
     token::erc20,
-    transfer::{TransferArgs, check_accepts_ether, check_balance},
+    transfer::{Outcome, Transfer, check_accepts_ether, check_balance},
     trust::TrustedBridge,
     withdrawal_status::{State, Withdrawal},
 };
-use crate::output::Output;
 
 /// Gas limit that suffices for any withdrawal number. An estimate would hold only for the next
 /// number, which another transaction may take first.
-pub(crate) const WITHDRAWAL_GAS: u64 = 1_000_000;
+pub const WITHDRAWAL_GAS: u64 = 1_000_000;
 
-impl TransferArgs {
-    pub(super) async fn withdraw(self, output: Output) -> Result<()> {
-        let ((client, sender), mut done) = (self.send.open().await?, Done::default());
+impl Transfer {
+    /// Checks and sends a withdrawal from the rollup to L1.
+    pub async fn withdraw(&self, client: &BridgeClient, sender: &Sender) -> Result<Outcome> {
+        let mut done = Outcome::default();
         let (l1, rollup) = (client.bridge.provider(), client.gate.provider());
-        Outlook::read(&client).await?.check_withdrawal(self.force)?;
+        Outlook::read(client).await?.check_withdrawal(self.force)?;
         self.check_rollup(rollup).await?;
         let to = self.recipient(sender.address(), rollup, l1).await?;
         let call = match self.token {
-            Some(token) => self.token_withdrawal(&client, sender.address(), token, to).await?,
-            None => self.ether_withdrawal(&client, to).await?,
+            Some(token) => self.token_withdrawal(client, sender.address(), token, to).await?,
+            None => self.ether_withdrawal(client, to).await?,
         };
         let call = call.gas(WITHDRAWAL_GAS).chain_id(client.l2_chain_id().await?);
-        let receipt = sender.send(&self.send.endpoints.node, call).await?;
-        let Some(receipt) = receipt else { return done.show(sender, "withdrawal", output).await };
+        let receipt = sender.send(&client.node, call).await?;
+        let Some(receipt) = receipt else { return Ok(done) };
         let hash = receipt.transaction_hash;
         let sent = receipt.decoded_log::<AndeGate::Sent>();
         let number = sent.wrap_err_with(|| format!("{hash} sent no withdrawal"))?.number;
         done.number = Some(number);
         done.state = format!("sent; after the delay, run: ande bridge claim {number}");
-        if self.send.wait {
+        if self.wait {
             note(&format!("withdrawal {number} was sent and waits for a batch"));
             let sent = |number| {
                 format!(
@@ -53,11 +55,11 @@ impl TransferArgs {
                      `ande bridge claim`"
                 )
             };
-            let (number, found) = posted(&client, hash).await.wrap_err_with(|| sent(number))?;
-            let claimed = self.send.claim((&client, &sender), (number, found), &mut done);
+            let (number, found) = posted(client, hash).await.wrap_err_with(|| sent(number))?;
+            let claimed = client.advance(sender, (number, found), true, &mut done);
             claimed.await.wrap_err_with(|| sent(number))?;
         }
-        done.show(sender, "withdrawal", output).await
+        Ok(done)
     }
 
     async fn ether_withdrawal(&self, client: &BridgeClient, to: Address) -> Result<Call> {
@@ -99,13 +101,13 @@ impl TransferArgs {
 }
 
 /// Checks that ether which a contract withdraws from the rollup at `node` can arrive on L1.
-pub(crate) async fn check_ether_withdrawal(
+pub async fn check_ether_withdrawal(
     (node, l1_rpc): (Url, Url),
     to: Address,
     amount: U256,
     force: bool,
 ) -> Result<()> {
-    let client = Endpoints { node, l1_rpc, trusted: TrustedBridge::default() }.open().await?;
+    let client = BridgeClient::open(&node, &l1_rpc, &TrustedBridge::Unnamed).await?;
     Outlook::read(&client).await?.check_withdrawal(force)?;
     check_accepts_ether((client.bridge.provider(), *client.bridge.address()), to, amount, force)
         .await

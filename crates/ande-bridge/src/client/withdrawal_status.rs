@@ -11,7 +11,7 @@ use eyre::{ContextCompat as _, Result, bail};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    client::{BridgeClient, PRUNED},
+    connection::{BridgeClient, PRUNED},
     debt::Debt,
     outlook::ENDED,
 };
@@ -19,7 +19,7 @@ use super::{
 /// Status of a message from the rollup to L1.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename_all(deserialize = "camelCase"))]
-pub(super) struct Withdrawal {
+pub struct Withdrawal {
     pub(super) message: Message,
     pub(super) block_number: u64,
     pub(super) state: State,
@@ -100,7 +100,8 @@ impl Withdrawal {
         self.bridge_ended == Some(true) && self.state < State::Ready
     }
 
-    pub(super) fn words(&self) -> String {
+    /// Describes the status and the next step.
+    pub fn words(&self) -> String {
         match self.state {
             _ if self.needs_exit() => format!("cannot be claimed: {ENDED}"),
             State::Sent => "waits for a batch".to_owned(),
@@ -137,7 +138,8 @@ impl BridgeClient {
             .number)
     }
 
-    pub(super) async fn withdrawal(&self, number: u64) -> Result<Withdrawal> {
+    /// Reads the status of a message from the rollup to L1.
+    pub async fn withdrawal(&self, number: u64) -> Result<Withdrawal> {
         let asked = self.gate.provider().client().request("ande_getMessageProof", (number,));
         let found: Option<Withdrawal> = match asked.await {
             Err(error) if error.as_error_resp().is_some_and(|it| it.code == PRUNED) => bail!(
@@ -198,7 +200,8 @@ impl BridgeClient {
 mod tests {
     use serde_json::json;
 
-    use super::{super::test_support::Responses, *};
+    use super::*;
+    use crate::client::test_support::Responses;
 
     /// Returns a node that reports a withdrawal of ether in `state`.
     fn node(state: &str) -> Responses {

@@ -45,16 +45,18 @@ impl BatchesArgs {
         let accepted_by = |coordinators: Vec<Address>| {
             let filter =
                 Filter::new().address(coordinators).event_signature(BatchAccepted::SIGNATURE_HASH);
-            self.newest.find(&deployment, filter, |log| Batch::of(log).map(Some))
+            self.newest.search().find(&deployment, filter, |log| Batch::of(log).map(Some))
         };
         let mut batches = accepted_by(vec![coordinator]).await?;
         // Earlier batches may belong to a coordinator that was replaced.
-        if self.newest.wants_more(batches.len()) && batches.last().is_none_or(|it| it.index > 1) {
+        if self.newest.search().wants_more(batches.len())
+            && batches.last().is_none_or(|it| it.index > 1)
+        {
             let filter = Filter::new()
                 .address(*deployment.consensus.address())
                 .event_signature(CoordinatorSet::SIGNATURE_HASH);
             let named = |log: &Log| Ok(Some(log.log_decode::<CoordinatorSet>()?.inner.coordinator));
-            let mut all = self.newest.all().find(&deployment, filter, named).await?;
+            let mut all = self.newest.search().all().find(&deployment, filter, named).await?;
             all.push(coordinator);
             batches = accepted_by(all).await?;
         }

@@ -3,7 +3,7 @@
 use alloy::{
     primitives::{Address, B256},
     rpc::types::{Filter, Log},
-    sol_types::SolEvent,
+    sol_types::SolEvent as _,
 };
 use ande_client::{amount::format_tokens, text::table};
 use ande_contracts::AndeConsensus::{ValidatorJailed, ValidatorSlashed, ValidatorTombstoned};
@@ -76,7 +76,7 @@ impl EvidenceArgs {
             let one = Punishment::of(log)?;
             Ok(self.validator.is_none_or(|id| id == one.validator).then_some(one))
         };
-        let found = self.newest.find(&deployment, filter, wanted).await?;
+        let found = self.newest.search().find(&deployment, filter, wanted).await?;
         output.show(&found, |found| {
             if found.is_empty() {
                 return "no validator was slashed or jailed\n".to_owned();

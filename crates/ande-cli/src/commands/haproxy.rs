@@ -5,18 +5,15 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use ande_client::validators::{RegisteredValidator, list};
 use ande_config::ClusterConfig;
 use ande_haproxy::{Backend, LoadBalancer, Tls, Trust};
+use ande_ops::config::present_with_members;
 use clap::{Args, Subcommand};
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
 
-use crate::{
-    config_file::present_with_members,
-    deployment::ChainArgs,
-    output::Output,
-    validators::{RegisteredValidator, list},
-};
+use crate::{deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HaproxyCommand {

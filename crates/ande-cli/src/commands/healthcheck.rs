@@ -4,13 +4,14 @@ use std::time::Duration;
 
 use ande_client::rpc::{EthBlock, Rpc};
 use ande_clock::now_ms;
+use ande_ops::nodes::direct_client;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use humantime::parse_duration;
 use serde::Serialize;
 use url::Url;
 
-use crate::{nodes::direct_client, output::Output};
+use crate::output::Output;
 
 #[derive(Debug, Args)]
 #[command(

@@ -2,14 +2,14 @@
 
 use std::{fs, path::PathBuf};
 
-use ande_client::{send::quoted, text::note};
+use ande_client::{provider::local_url, send::quoted, text::note, validators};
 use ande_monitoring::{ExportedFile, ScrapeTarget, Site};
 use clap::{Args, Subcommand};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
-use crate::{config_file::local_url, deployment::ChainArgs, output::Output, validators};
+use crate::{deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum MonitoringCommand {

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use ande_keys::{address_shown, without_secrets};
+use ande_ops::diagnosis::{Cause, Diagnosis, diagnose};
 use clap::Args;
 use eyre::{Result, bail};
 use futures::future::join_all;
@@ -11,7 +12,6 @@ use serde_json::json;
 
 use crate::{
     deployment::ChainArgs,
-    diagnosis::{Cause, Diagnosis, diagnose},
     nodes::NodeArgs,
     output::{BadNews, Output},
 };

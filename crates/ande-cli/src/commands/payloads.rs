@@ -2,7 +2,7 @@
 
 use std::{net::SocketAddr, path::PathBuf};
 
-use ande_client::{interrupts::Interrupts, text::note};
+use ande_client::{deployment::signer, interrupts::Interrupts, text::note};
 use ande_payloads::{Log, Token, serve};
 use clap::Args;
 use eyre::{Context as _, Result, bail, ensure};
@@ -10,7 +10,7 @@ use serde_json::json;
 use tokio::net::TcpListener;
 use url::Url;
 
-use crate::{deployment::signer, output::Output};
+use crate::output::Output;
 
 #[derive(Debug, Args)]
 #[command(

@@ -10,8 +10,8 @@ use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 use url::Url;
 
-use super::restore::reporter;
 use crate::{
+    commands::restore::reporter,
     deployment::ChainArgs,
     output::{BadNews, Output},
 };

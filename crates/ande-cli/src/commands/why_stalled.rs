@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use ande_ops::diagnosis::Diagnosis;
 use clap::Args;
 use eyre::Result;
 use humantime::parse_duration;
 
 use crate::{
     deployment::ChainArgs,
-    diagnosis::{Diagnosis, examine},
-    nodes::NodeArgs,
+    nodes::{NodeArgs, examine},
     output::{BadNews, Output},
 };
 
@@ -32,8 +32,8 @@ pub(crate) struct WhyStalledArgs {
 
 impl WhyStalledArgs {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let patience = u64::try_from(self.after.as_millis()).unwrap_or(u64::MAX);
-        let (_, diagnosis) = examine(&self.nodes, chain, patience).await?;
+        let tolerance = u64::try_from(self.after.as_millis()).unwrap_or(u64::MAX);
+        let (_, diagnosis) = examine(&self.nodes, chain, tolerance).await?;
         output.show(&diagnosis, Diagnosis::lines)?;
         if diagnosis.stalled { Err(BadNews.into()) } else { Ok(()) }
     }

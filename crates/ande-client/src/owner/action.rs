@@ -1,30 +1,29 @@
 //! Describes a call of the owner in words.
 
-use std::time::{Duration, UNIX_EPOCH};
-
 use alloy::{primitives::Address, sol_types::SolCall as _};
-use ande_client::{amount::format_tokens, send::Call, text::plain};
 use ande_contracts::{
     AndeConsensus::{disablePermissionedCall, setAllowedCall, setGuardianCall, setParamCall},
     AndeForks::{announceCall, cancelCall},
 };
 
-use super::parameters::Parameter;
-
-/// The first Unix time that RFC 3339 cannot express.
-const YEAR_10_000: u64 = 253_402_300_800;
+use super::parameters::{Parameter, date};
+use crate::{amount::format_tokens, send::Call, text::plain};
 
 /// Describes a call as an imperative phrase. A call that no subcommand makes is shown in full,
 /// because readers use the description to decide whether to cancel it.
 pub(super) fn describe(call: &Call, consensus: Address) -> String {
     let Call { to, input, value, .. } = call;
-    let known = if *to == consensus { of_consensus(input) } else { of_forks(*to, input) };
+    let known = if *to == consensus {
+        describe_consensus_call(input)
+    } else {
+        describe_forks_call(*to, input)
+    };
     known.filter(|_| value.is_zero()).unwrap_or_else(|| {
         format!("call {to} with {} ether and the calldata {input}", format_tokens(*value))
     })
 }
 
-fn of_consensus(input: &[u8]) -> Option<String> {
+fn describe_consensus_call(input: &[u8]) -> Option<String> {
     if let Ok(call) = setParamCall::abi_decode_validate(input) {
         let parameter = Parameter::with_key(call.key)?;
         return Some(format!("set {} to {}", parameter.name, parameter.format(call.value)));
@@ -42,18 +41,10 @@ fn of_consensus(input: &[u8]) -> Option<String> {
     (input == disablePermissionedCall::SELECTOR).then(|| "open registration permanently".into())
 }
 
-fn of_forks(contract: Address, input: &[u8]) -> Option<String> {
+fn describe_forks_call(contract: Address, input: &[u8]) -> Option<String> {
     if let Ok(call) = announceCall::abi_decode_validate(input) {
         let (name, time) = (plain(&call.name), date(call.time));
         return Some(format!("announce the fork {name:?} for {time} in {contract}"));
     }
     (input == cancelCall::SELECTOR).then(|| format!("cancel the fork announced in {contract}"))
-}
-
-/// Formats a Unix time as `schedule-fork --at` takes it.
-pub(super) fn date(time: u64) -> String {
-    if time >= YEAR_10_000 {
-        return time.to_string();
-    }
-    humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(time)).to_string()
 }

@@ -1,27 +1,28 @@
 //! Simulates the owner's calls, and then sends or schedules them.
 
 use alloy::sol_types::SolEvent as _;
-use ande_client::{send::Call, text::note};
 use ande_contracts::{AndeConsensus::ParamUpdated, ContractError, Reverted};
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::{
     action,
+    operation::State,
     parameters::explain_bounds,
-    session::{Outcome, Session, State},
+    session::{Outcome, Session},
     timelock::{Role, Timelock},
 };
-use crate::sender::simulate;
+use crate::{send::Call, sender::simulate, text::note};
 
 /// One call of the owner.
-pub(super) struct Change {
+#[derive(Debug)]
+pub struct Change {
     pub(super) call: Call,
     /// The contracts are already in the state that the call would bring about.
     pub(super) is_in_effect: bool,
 }
 
 /// Makes or schedules the changes. Sends nothing if they are in effect or scheduled already.
-pub(super) async fn apply(changes: Vec<Change>, session: Session) -> Result<Outcome> {
+pub async fn apply(changes: Vec<Change>, session: Session) -> Result<Outcome> {
     let calls: Vec<Call> = changes.iter().map(|change| change.call.clone()).collect();
     let open = changes.into_iter().filter(|change| !change.is_in_effect).map(|change| change.call);
     let needed = rehearse(&session, open.collect()).await?;

@@ -4,11 +4,14 @@ use alloy::{
     primitives::{Address, B256, Bytes, LogData, U256, keccak256},
     sol_types::{SolEvent as _, SolValue as _},
 };
+use serde::Serialize;
+
+use crate::send::Call;
 
 pub(super) use self::abi::ITimelock;
-use ande_client::send::Call;
 
-use self::abi::ITimelock::{CallSalt, CallScheduled};
+use self::abi::ITimelock::CallSalt;
+use self::abi::ITimelock::CallScheduled;
 
 #[allow(unreachable_pub, clippy::too_many_arguments)]
 mod abi {
@@ -135,4 +138,26 @@ impl Operation {
 
 fn parts(call: &Call) -> (Address, U256, Bytes) {
     (call.to, call.value, call.input.clone())
+}
+
+/// The state of a task. If the transactions were not sent, it is the state after they are.
+#[derive(Clone, Copy, Debug, Serialize)]
+#[serde(tag = "state", rename_all = "snake_case")]
+pub enum State {
+    /// The timelock holds the operation until its delay has passed.
+    Waiting {
+        /// The operation's ID.
+        operation: B256,
+        /// Unix time. Unknown until the operation is scheduled.
+        ready_at: Option<u64>,
+    },
+    /// The operation can be executed.
+    Ready {
+        /// The operation's ID.
+        operation: B256,
+    },
+    /// The calls have taken effect.
+    Done,
+    /// The timelock no longer holds the operation.
+    Cancelled,
 }

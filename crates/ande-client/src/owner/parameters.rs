@@ -1,15 +1,20 @@
 //! The parameters that `setParam` changes, and their values as people write them.
 
+use std::time::{Duration, UNIX_EPOCH};
+
 use alloy::primitives::{Address, B256, U256};
-use ande_client::{
-    address::parse_address,
-    amount::{format_tokens, parse_units},
-};
 use ande_contracts::AndeConsensus::ConsensusConfig;
 use eyre::{ContextCompat as _, Result, ensure};
 
+use crate::{
+    address::parse_address,
+    amount::{format_tokens, parse_units},
+};
+
 /// The values of `ScheduleMode`, in order.
 const MODES: [&str; 5] = ["round-robin", "weighted", "ranked", "wheel", "standing"];
+/// The first Unix time that RFC 3339 cannot express.
+const YEAR_10_000: u64 = 253_402_300_800;
 
 /// A parameter of the consensus contract.
 #[derive(Debug)]
@@ -67,14 +72,14 @@ pub(super) static PARAMETERS: [Parameter; 15] = [
 
 /// A parameter with a new value.
 #[derive(Clone, Debug)]
-pub(crate) struct Assignment {
+pub struct Assignment {
     pub(super) parameter: &'static Parameter,
     pub(super) value: U256,
 }
 
 impl Assignment {
     /// Parses `NAME=VALUE`. The name may also be in kebab case or snake case.
-    pub(super) fn parse(text: &str) -> Result<Self> {
+    pub fn parse(text: &str) -> Result<Self> {
         let (name, value) =
             text.split_once('=').wrap_err("write NAME=VALUE, as in minStake=2000")?;
         let name = name.replace(['-', '_'], "");
@@ -151,7 +156,7 @@ fn fraction(numerator: u16, denominator: u16) -> U256 {
 }
 
 /// Formats seconds in days, hours, minutes and seconds, such as `1d12h`.
-pub(super) fn format_duration(mut seconds: u64) -> String {
+pub fn format_duration(mut seconds: u64) -> String {
     let mut parts = Vec::new();
     for (unit, length) in [('d', 86_400), ('h', 3_600), ('m', 60), ('s', 1)] {
         parts.extend((seconds >= length).then(|| format!("{}{unit}", seconds / length)));
@@ -166,7 +171,7 @@ pub(super) fn explain_bounds(key: B256, min: U256, max: U256) -> Option<String> 
         return Some("quorum must be 2/3; only the nodes of one operator may keep 1/2".into());
     }
     if key == B256::right_padding_from(b"time") {
-        let [min, max] = [min, max].map(|time| super::action::date(time.saturating_to()));
+        let [min, max] = [min, max].map(|time| date(time.saturating_to()));
         return Some(format!("the time must be from {min} to {max}"));
     }
     let parameter = Parameter::with_key(key)?;
@@ -178,6 +183,14 @@ pub(super) fn explain_bounds(key: B256, min: U256, max: U256) -> Option<String> 
             format!("{name} would have to be at least {least}, but its maximum is {most}")
         }
     })
+}
+
+/// Formats a Unix time as `schedule-fork --at` takes it.
+pub fn date(time: u64) -> String {
+    if time >= YEAR_10_000 {
+        return time.to_string();
+    }
+    humantime::format_rfc3339_seconds(UNIX_EPOCH + Duration::from_secs(time)).to_string()
 }
 
 #[cfg(test)]

@@ -1,25 +1,26 @@
-//! `ande owner execute` and `ande owner cancel`.
+//! Executes and cancels the timelock's pending operations.
 
 use alloy::primitives::B256;
-use ande_client::send::Call;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 
 use super::{
-    Search, action,
     change::rehearse,
-    operation::{ITimelock, Operation},
-    session::{Outcome, Session, State},
+    operation::{ITimelock, Operation, State},
+    parameters::date,
+    session::{Outcome, Session},
     timelock::Role,
 };
+use crate::{events::EventSearch, send::Call};
 
-pub(super) async fn execute(session: Session, id: B256, search: &Search) -> Result<Outcome> {
+/// Executes an operation whose delay has passed.
+pub async fn execute(session: Session, id: B256, search: EventSearch) -> Result<Outcome> {
     let timelock = session.timelock()?;
     match timelock.state(id).await? {
         Some(State::Done) => return session.finish(&[], State::Done).await,
         None => bail!("operation {id} is not scheduled, or was cancelled; run `ande owner show`"),
         // A Safe may collect its signatures during the delay.
         Some(State::Waiting { ready_at: Some(time), .. }) if session.sender.sends() => {
-            bail!("the operation is not ready; run this command again from {}", action::date(time))
+            bail!("the operation is not ready; run this command again from {}", date(time))
         }
         Some(_) => {}
     }
@@ -35,7 +36,8 @@ pub(super) async fn execute(session: Session, id: B256, search: &Search) -> Resu
     session.finish(&operation.calls, State::Done).await
 }
 
-pub(super) async fn cancel(session: Session, id: B256, search: &Search) -> Result<Outcome> {
+/// Cancels a pending operation.
+pub async fn cancel(session: Session, id: B256, search: EventSearch) -> Result<Outcome> {
     let timelock = session.timelock()?;
     match timelock.state(id).await? {
         Some(State::Done) => bail!("operation {id} was executed, so it cannot be cancelled"),
@@ -49,7 +51,7 @@ pub(super) async fn cancel(session: Session, id: B256, search: &Search) -> Resul
     session.finish(&[], State::Cancelled).await
 }
 
-async fn find(session: &Session, id: B256, search: &Search) -> Result<Operation> {
+async fn find(session: &Session, id: B256, search: EventSearch) -> Result<Operation> {
     let scheduled = session.timelock()?.scheduled(&session.deployment, search).await?;
     scheduled.into_iter().find(|operation| operation.id() == id).wrap_err_with(|| {
         format!(

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 
 use alloy::primitives::{Address, U256};
-use ande_client::{send::Call, text::note};
 use ande_contracts::AndeConsensus;
 use eyre::{Result, ensure};
 
 use super::{change::Change, parameters::Assignment, session::Session};
+use crate::{send::Call, text::note};
 
-pub(super) async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
+/// Returns the changes that set parameters, in the given order.
+pub async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
     let consensus = &session.deployment.consensus;
     let mut changes = Vec::new();
     for (index, Assignment { parameter, value }) in assignments.iter().enumerate() {
@@ -35,7 +36,8 @@ pub(super) async fn set(session: &Session, assignments: &[Assignment]) -> Result
     Ok(changes)
 }
 
-pub(super) async fn set_allowed(
+/// Returns the changes that allow or disallow accounts to register a validator.
+pub async fn set_allowed(
     session: &Session,
     owners: &[Address],
     allowed: bool,
@@ -65,7 +67,8 @@ pub(super) async fn set_allowed(
     Ok(changes)
 }
 
-pub(super) async fn open_registration(session: &Session) -> Result<Change> {
+/// Returns the change that lets any account register.
+pub async fn open_registration(session: &Session) -> Result<Change> {
     let consensus = &session.deployment.consensus;
     Ok(Change {
         call: Call::new(*consensus.address(), &AndeConsensus::disablePermissionedCall {}),
@@ -73,7 +76,8 @@ pub(super) async fn open_registration(session: &Session) -> Result<Change> {
     })
 }
 
-pub(super) async fn set_guardian(session: &Session, guardian: Address) -> Result<Change> {
+/// Returns the change that names the guardian. The zero address removes the guardian.
+pub async fn set_guardian(session: &Session, guardian: Address) -> Result<Change> {
     let consensus = &session.deployment.consensus;
     if guardian.is_zero() {
         note("without a guardian, nobody can pause the bridge or cancel a forged withdrawal root");

@@ -2,29 +2,24 @@
 
 use alloy::{
     contract::Error as CallError,
-    eips::BlockId,
     primitives::{Address, B256, U256, keccak256},
-    providers::{DynProvider, Provider as _},
+    providers::DynProvider,
     rpc::types::Filter,
     sol_types::SolEvent as _,
 };
-use ande_client::send::Call;
-use eyre::{ContextCompat as _, Result, bail};
+use eyre::{Result, bail};
 
-use super::{
-    Search,
-    operation::{
-        ITimelock::{self, CallSalt, CallScheduled, ITimelockInstance},
-        Operation,
-    },
-    session::State,
+use super::operation::{
+    ITimelock::{self, CallSalt, CallScheduled, ITimelockInstance},
+    Operation, State,
 };
-use crate::deployment::Deployment;
+use crate::{deployment::Deployment, events::EventSearch, provider::l1_time, send::Call};
 
 /// Maximum number of times that the same calls can be executed through these commands.
 const MAX_REPEATS: u16 = 1_000;
 
 /// A timelock that owns the consensus contract.
+#[derive(Debug)]
 pub(super) struct Timelock {
     contract: ITimelockInstance<DynProvider>,
     /// Minimum seconds between scheduling and execution.
@@ -95,12 +90,11 @@ impl Timelock {
     pub(super) async fn scheduled(
         &self,
         deployment: &Deployment,
-        search: &Search,
+        search: EventSearch,
     ) -> Result<Vec<Operation>> {
         let events = vec![CallScheduled::SIGNATURE_HASH, CallSalt::SIGNATURE_HASH];
         let filter = Filter::new().address(self.address()).event_signature(events);
-        let events =
-            search.events().find(deployment, filter, |log| Ok(Some(log.data().clone()))).await?;
+        let events = search.find(deployment, filter, |log| Ok(Some(log.data().clone()))).await?;
         Ok(Operation::from_events(events.iter().rev()))
     }
 
@@ -124,9 +118,4 @@ impl Timelock {
             self.address()
         )
     }
-}
-
-/// Returns the timestamp of the latest L1 block, which is the clock of the contracts.
-pub(super) async fn l1_time(l1: &DynProvider) -> Result<u64> {
-    Ok(l1.get_block(BlockId::latest()).await?.wrap_err("L1 has no latest block")?.header.timestamp)
 }

@@ -1,4 +1,4 @@
-//! `ande pool collect`: claims the validator's rewards from `AndeRewards`, which pays the pool.
+//! Claims the validator's rewards from `AndeRewards`, which pays the pool.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,86 +6,69 @@ use alloy::{
     primitives::{Address, U256},
     providers::DynProvider,
 };
-use ande_client::{address::parse_address, send::Call, text::note};
 use ande_contracts::AndeRewards::{self, AndeRewardsInstance};
-use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
 
-use super::session::{Payment, Session, Target, send};
-use crate::{commands::bridge::client::unless_reverted, deployment::ChainArgs, output::Output};
+use super::session::{Payment, Session, send};
+use crate::{provider::unless_reverted, send::Call, text::note};
 
 /// Maximum number of programs that one run reads. Anyone can fund a program.
 const MAX_PROGRAMS: u64 = 1_000;
 /// Maximum number of epochs in one transaction.
 const EPOCHS_PER_CLAIM: usize = 100;
 
-#[derive(Debug, Args)]
-pub(crate) struct CollectArgs {
-    #[command(flatten)]
-    target: Target,
-    /// Address of the AndeRewards contract on L1
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    rewards: Address,
-    /// A reward token to collect besides the stake token; can be repeated
-    #[arg(long = "token", value_name = "ADDRESS", value_parser = parse_address)]
-    tokens: Vec<Address>,
-    /// ID of the first reward program to read
-    #[arg(long, value_name = "ID", default_value_t = 1)]
-    first_program: u64,
-}
-
 /// The validator's index in the validator set of each closed epoch in which it had a seat.
 type Seats = BTreeMap<u64, u8>;
 
-impl CollectArgs {
-    pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let session = self.target.open(chain).await?;
-        let validator = session.pool.validator.as_ref();
-        let validator = validator
-            .wrap_err_with(|| format!("there are no rewards: {}", session.pool.outlook()))?;
-        ensure!(
-            validator.status != "tombstoned",
-            "validator {} was slashed and has forfeited its unclaimed rewards",
-            validator.id
-        );
-        let rewards = AndeRewards::new(self.rewards, session.pool.contract.provider().clone());
-        let programs = rewards.programs().call().await;
-        let programs = programs.wrap_err("--rewards is not the address of AndeRewards")?;
-        let end = programs.saturating_to::<u64>().saturating_add(1);
-        let stop = end.min(self.first_program.saturating_add(MAX_PROGRAMS));
-        let (tokens, seats) =
-            (session.with_stake_token(&self.tokens), seats(&session, validator.id).await?);
-        let (mut paid, mut skipped) = (Vec::new(), BTreeSet::new());
-        for id in (self.first_program..stop).map(U256::from) {
-            let program = rewards.program(id).call().await?;
-            let epochs = program.fromEpoch..program.fromEpoch.saturating_add(program.epochs.into());
-            let seats: Vec<_> =
-                seats.range(epochs).map(|(epoch, place)| (*epoch, *place)).collect();
-            if seats.is_empty() {
-                continue;
-            }
-            // An unknown token can burn the sender's gas, so the user must name it.
-            if !tokens.contains(&program.token) {
-                skipped.insert(program.token);
-                continue;
-            }
-            let claims = Claims { rewards: &rewards, program: id, validator: validator.id };
-            let amounts = claims.send(&session, &seats).await?;
-            paid.extend(amounts.into_iter().map(|amount| Payment { token: program.token, amount }));
+/// Claims the rewards in the stake token and in `tokens`, from `first_program` on. Returns the
+/// payments to the pool.
+pub async fn collect(
+    session: &Session,
+    rewards: Address,
+    tokens: &[Address],
+    first_program: u64,
+) -> Result<Vec<Payment>> {
+    let validator = session.pool.validator.as_ref();
+    let validator =
+        validator.wrap_err_with(|| format!("there are no rewards: {}", session.pool.outlook()))?;
+    ensure!(
+        validator.status != "tombstoned",
+        "validator {} was slashed and has forfeited its unclaimed rewards",
+        validator.id
+    );
+    let rewards = AndeRewards::new(rewards, session.pool.contract.provider().clone());
+    let programs = rewards.programs().call().await;
+    let programs = programs.wrap_err("--rewards is not the address of AndeRewards")?;
+    let end = programs.saturating_to::<u64>().saturating_add(1);
+    let stop = end.min(first_program.saturating_add(MAX_PROGRAMS));
+    let (tokens, seats) = (session.with_stake_token(tokens), seats(session, validator.id).await?);
+    let (mut paid, mut skipped) = (Vec::new(), BTreeSet::new());
+    for id in (first_program..stop).map(U256::from) {
+        let program = rewards.program(id).call().await?;
+        let epochs = program.fromEpoch..program.fromEpoch.saturating_add(program.epochs.into());
+        let seats: Vec<_> = seats.range(epochs).map(|(epoch, place)| (*epoch, *place)).collect();
+        if seats.is_empty() {
+            continue;
         }
-        for token in skipped {
-            note(&format!(
-                "a program pays in {token}; if you trust that token, pass --token {token}"
-            ));
+        // An unknown token can burn the sender's gas, so the user must name it.
+        if !tokens.contains(&program.token) {
+            skipped.insert(program.token);
+            continue;
         }
-        if stop < end {
-            note(&format!("there are more programs; continue with --first-program {stop}"));
-        }
-        if paid.is_empty() && session.owner.sender.sends() {
-            note("there were no rewards to claim");
-        }
-        session.finish(paid, output).await
+        let claims = Claims { rewards: &rewards, program: id, validator: validator.id };
+        let amounts = claims.send(session, &seats).await?;
+        paid.extend(amounts.into_iter().map(|amount| Payment { token: program.token, amount }));
     }
+    for token in skipped {
+        note(&format!("a program pays in {token}; if you trust that token, pass --token {token}"));
+    }
+    if stop < end {
+        note(&format!("there are more programs; continue with --first-program {stop}"));
+    }
+    if paid.is_empty() && session.owner.sender.sends() {
+        note("there were no rewards to claim");
+    }
+    Ok(paid)
 }
 
 /// Reads the epochs that closed since the pool's launch.
@@ -97,7 +80,7 @@ async fn seats(session: &Session, validator: u32) -> Result<Seats> {
     let current = consensus.currentEpoch().call().await?;
     for epoch in (0..=current).rev() {
         match consensus.epochClosedAt(epoch).call().await? {
-            // The endpoint may answer from the block before the one that opened the current epoch.
+            // The endpoint may respond from the block before the one that opened the current epoch.
             0 if epoch + 1 >= current => continue,
             closed_at if closed_at < launched_at => break,
             _ => {}

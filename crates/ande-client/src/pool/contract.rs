@@ -4,13 +4,12 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_client::amount::format_tokens;
 use ande_contracts::{AndePool::AndePoolInstance, AndePoolFactory, CREATE2_FACTORY};
 use ande_forks::date;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use crate::{deployment::Deployment, validators::RegisteredValidator};
+use crate::{amount::format_tokens, deployment::Deployment, validators::RegisteredValidator};
 
 /// The CREATE2 salt of the factory.
 pub(super) const FACTORY_SALT: B256 = B256::ZERO;
@@ -23,24 +22,33 @@ pub(super) fn factory_address() -> Address {
 /// `AndePool.Stage`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Stage {
+pub enum Stage {
+    /// The pool takes deposits.
     Open,
+    /// The pool's validator is registered.
     Staked,
+    /// The validator has left, and its stake is still locked.
     Unbonding,
+    /// The pool has ended and pays out.
     Redeemable,
 }
 
 /// A genuine pool, and its state when it was read. Amounts are in token wei.
-pub(super) struct Pool {
-    pub(super) contract: AndePoolInstance<DynProvider>,
-    pub(super) token: Address,
-    pub(super) operator: Address,
-    pub(super) stage: Stage,
+#[derive(Debug)]
+pub struct Pool {
+    /// The pool's contract.
+    pub contract: AndePoolInstance<DynProvider>,
+    /// The stake token.
+    pub token: Address,
+    /// The account that created the pool.
+    pub operator: Address,
+    /// The stage of the pool's life.
+    pub stage: Stage,
     pub(super) capacity: U256,
     /// The time from which anyone may end the pool.
-    pub(super) exit_time: u64,
+    pub exit_time: u64,
     /// `None` before the launch.
-    pub(super) validator: Option<RegisteredValidator>,
+    pub validator: Option<RegisteredValidator>,
     /// The validator was slashed, and `recordSlash` can still protect the rest of the bond.
     pub(super) has_unrecorded_slash: bool,
     unlock_time: u64,
@@ -51,7 +59,7 @@ impl Pool {
     ///
     /// # Errors
     /// The factory did not create the pool, or created it for another chain.
-    pub(super) async fn read(deployment: &Deployment, address: Address) -> Result<Self> {
+    pub async fn read(deployment: &Deployment, address: Address) -> Result<Self> {
         verify(deployment, address).await?;
         let consensus = &deployment.consensus;
         let contract = AndePoolInstance::new(address, consensus.provider().clone());
@@ -61,7 +69,7 @@ impl Pool {
             0 => None,
             id => Some(consensus.getValidator(id).call().await?),
         };
-        let validator = view.as_ref().map(RegisteredValidator::of);
+        let validator = view.as_ref().map(RegisteredValidator::from);
         Ok(Self {
             token: contract.token().call().await?,
             operator: contract.operator().call().await?,
@@ -77,7 +85,8 @@ impl Pool {
         })
     }
 
-    pub(super) fn address(&self) -> Address {
+    /// Returns the pool's address.
+    pub fn address(&self) -> Address {
         *self.contract.address()
     }
 
@@ -88,7 +97,7 @@ impl Pool {
     }
 
     /// Describes the stage, and the command that leads to the next stage.
-    pub(super) fn outlook(&self) -> String {
+    pub fn outlook(&self) -> String {
         let stage = match self.stage {
             Stage::Open => format!(
                 "the pool is open for {} more tokens; unless the operator runs `ande pool launch` \
@@ -156,7 +165,7 @@ mod tests {
     /// With other bytecode, `ande` would reject all existing pools as imitations.
     #[test]
     fn the_factory_has_its_documented_address() {
-        let page = include_str!("../../../../../docs/validators/pools.md");
+        let page = include_str!("../../../../docs/validators/pools.md");
         assert!(page.contains(&factory_address().to_string()), "{}", factory_address());
     }
 }

@@ -1,47 +1,35 @@
-//! The commands by which the operator manages the pool's validator.
+//! The calls by which the operator manages the pool's validator.
 
-use std::path::PathBuf;
-
-use alloy::{primitives::U256, sol_types::SolCall};
-use ande_client::{amount::format_tokens, text::note};
+use alloy::primitives::{B256, U256};
 use ande_contracts::{AndeConsensus::SignerRotationScheduled, AndePool};
+use ande_signing::StatementSigner;
 use eyre::{ContextCompat as _, Result, ensure};
 
 use super::{contract::Stage, session::Session};
 use crate::{
-    commands::validator::{Node, checks::Checks, new_key::NewKey},
-    deployment::ChainArgs,
-    validators::RegisteredValidator,
-    voting_key,
+    amount::format_tokens, text::note, validator::NewKey, validators::RegisteredValidator,
 };
 
 impl Session {
-    /// Registers a validator that votes with `signer_key`, or with the configured key.
-    pub(super) async fn launch(
-        self,
-        chain: &ChainArgs,
-        checks: &Checks,
-        node: Node,
-        signer_key: Option<PathBuf>,
-    ) -> Result<Self> {
+    /// Fails unless the account can launch the pool now.
+    pub async fn check_launch(&self) -> Result<()> {
         self.require_operator()?;
         self.pool.require(Stage::Open)?;
-        self.require_admission().await?;
-        let voting = match signer_key {
-            Some(file) => Box::new(ande_keys::read_validator_key(&file)?),
-            None => voting_key::open(
-                &chain.node()?.wrap_err("no voting key: pass --config or --signer-key")?,
-            )?,
-        };
-        let node_id = node.id(chain)?;
-        checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
-        checks.staking(chain, &self.owner).await?;
-        checks.earning(chain, &self.owner).await?;
-        let (proof, signature) = self.owner.consent(&*voting, node_id).await?;
+        self.require_admission().await
+    }
+
+    /// Registers a validator that votes with `voting`. Call [`Self::check_launch`] first.
+    pub async fn launch(
+        self,
+        voting: &dyn StatementSigner,
+        node_id: B256,
+        endpoint: String,
+    ) -> Result<Self> {
+        let (proof, signature) = self.owner.consent(voting, node_id).await?;
         let call = AndePool::launchCall {
             signer: proof.signer,
             p2pPeerId: node_id,
-            rpcEndpoint: node.endpoint,
+            rpcEndpoint: endpoint,
             deadline: proof.deadline,
             signerSig: signature,
         };
@@ -50,9 +38,9 @@ impl Session {
     }
 
     /// Rotates the signer to a new key.
-    pub(super) async fn rotate(self, key: &NewKey) -> Result<Self> {
+    pub async fn rotate(self, key: &NewKey) -> Result<Self> {
         let node_id = self.operated_validator()?.node.0;
-        let (new, deployment) = (key.open().await?, &self.owner.deployment);
+        let (new, deployment) = (key.open()?, &self.owner.deployment);
         ensure!(
             deployment.consensus.idOfSigner(new.validator()).call().await? == 0,
             "{} is or was the key of a validator; generate a key with `ande keys new`",
@@ -79,31 +67,10 @@ impl Session {
         Ok(self)
     }
 
-    /// Replaces node ID and endpoint.
-    pub(super) async fn update(
-        self,
-        chain: &ChainArgs,
-        checks: &Checks,
-        node: Node,
-    ) -> Result<Self> {
-        self.operated_validator()?;
-        let node_id = node.id(chain)?;
-        checks.publishing(chain, &self.owner, (node_id, &node.endpoint)).await?;
-        let call = AndePool::updateEndpointCall { p2pPeerId: node_id, rpcEndpoint: node.endpoint };
+    /// Replaces the validator's node ID and endpoint.
+    pub async fn update(self, node_id: B256, endpoint: String) -> Result<Self> {
+        let call = AndePool::updateEndpointCall { p2pPeerId: node_id, rpcEndpoint: endpoint };
         self.send(&call).await?;
-        Ok(self)
-    }
-
-    /// Sends a call that gives the validator its duties back.
-    pub(super) async fn resume(
-        self,
-        chain: &ChainArgs,
-        checks: &Checks,
-        call: &impl SolCall,
-    ) -> Result<Self> {
-        self.operated_validator()?;
-        checks.returning(chain).await?;
-        self.send(call).await?;
         Ok(self)
     }
 
@@ -118,7 +85,7 @@ impl Session {
     }
 
     /// Returns the pool's validator, or fails unless the account is its operator.
-    fn operated_validator(&self) -> Result<&RegisteredValidator> {
+    pub fn operated_validator(&self) -> Result<&RegisteredValidator> {
         self.require_operator()?;
         let validator = self.pool.validator.as_ref();
         validator.wrap_err_with(|| format!("there is no validator: {}", self.pool.outlook()))

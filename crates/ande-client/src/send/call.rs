@@ -12,7 +12,9 @@ use url::Url;
 /// A call that a command sends, prints or writes to a Safe batch.
 #[derive(Clone, Debug)]
 pub struct Call {
+    /// The contract.
     pub to: Address,
+    /// The calldata.
     pub input: Bytes,
     /// In wei.
     pub value: U256,
@@ -66,6 +68,7 @@ impl Call {
         words.join(" ")
     }
 
+    /// Builds the unsigned transaction from the account `from`.
     #[must_use]
     pub fn request(&self, from: Address) -> TransactionRequest {
         let request = TransactionRequest {

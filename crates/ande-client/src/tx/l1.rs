@@ -6,76 +6,36 @@ use alloy::{
     providers::{DynProvider, Provider as _},
     rpc::types::Header,
 };
-use ande_client::{address::parse_address, provider::provider, send::refused};
 use ande_contracts::{
     AndeSequencerCoordinator, AndeSponsor::AndeSponsorInstance, committee, quorum_fraction,
 };
 use ande_delay::{ChainFacts, Delay, DelayProof, ProofError, Terms};
 use ande_primitives::{Committee, Domain, Epoch, Era};
-use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
-use crate::deployment::{ChainArgs, Deployment};
-
-/// Selects a chain and its sponsor contract.
-#[derive(Debug, Args)]
-pub(super) struct L1Args {
-    #[command(flatten)]
-    chain: ChainArgs,
-    /// Address of the AndeSponsor contract on L1, which also identifies the chain [default: that of
-    /// --network]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    sponsor: Option<Address>,
-}
+use crate::{deployment::Deployment, send::refused};
 
 /// A chain's consensus contract.
-pub(super) struct L1 {
-    pub(super) deployment: Deployment,
-    pub(super) domain: Domain,
+#[derive(Debug)]
+pub struct L1 {
+    /// The connection to the contract.
+    pub deployment: Deployment,
+    /// The contract's signing domain.
+    pub domain: Domain,
 }
 
 /// A chain's sponsor contract.
-pub(super) struct Sponsor {
-    pub(super) l1: L1,
+#[derive(Debug)]
+pub struct Sponsor {
+    /// The chain that the sponsor belongs to.
+    pub l1: L1,
     pub(super) contract: AndeSponsorInstance<DynProvider>,
-    pub(super) terms: Terms,
+    /// The delay that a proof must show, and a proof's maximum age.
+    pub terms: Terms,
 }
 
-impl L1Args {
-    /// Connects to the consensus contract.
-    pub(super) async fn open(&self) -> Result<L1> {
-        let deployment = match self.sponsor {
-            Some(sponsor) if !self.chain.names_contract() => {
-                let l1 = provider(&self.chain.l1_url(None)?)?;
-                let consensus = consensus_of(&AndeSponsorInstance::new(sponsor, l1)).await?;
-                self.chain.with_consensus(consensus).open().await?
-            }
-            _ => self.chain.open().await?,
-        };
-        Ok(L1 { domain: deployment.domain().await?, deployment })
-    }
-
-    /// Connects to the consensus contract and its sponsor.
-    pub(super) async fn open_sponsor(&self) -> Result<Sponsor> {
-        let address = self.sponsor.or(self.chain.sponsor()?).wrap_err(
-            "no sponsor contract: pass --sponsor, or a --network file that names one. On a chain \
-             without a sponsor, pay the fee yourself with `ande tx force TRANSACTION`",
-        )?;
-        let l1 = self.open().await?;
-        let consensus = &l1.deployment.consensus;
-        let contract = AndeSponsorInstance::new(address, consensus.provider().clone());
-        ensure!(
-            consensus_of(&contract).await? == *consensus.address(),
-            "the sponsor {address} belongs to another chain; check --sponsor"
-        );
-        let terms = contract.terms().call().await.map_err(refused)?;
-        let terms =
-            Terms { delay: terms.delay, delay_blocks: terms.delayBlocks, max_age: terms.maxAge };
-        Ok(Sponsor { l1, contract, terms })
-    }
-}
-
-async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<Address> {
+/// Reads the address of a sponsor's consensus contract.
+pub async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<Address> {
     sponsor.consensus().call().await.wrap_err_with(|| {
         format!("cannot read AndeSponsor at {}; check --sponsor and --l1-rpc", sponsor.address())
     })
@@ -97,7 +57,7 @@ impl L1 {
     }
 
     /// Returns the current era and validator set.
-    pub(super) async fn current_set(&self) -> Result<(Era, Committee)> {
+    pub async fn current_set(&self) -> Result<(Era, Committee)> {
         let consensus = &self.deployment.consensus;
         let epoch = consensus.currentEpoch().call().await.map_err(refused)?;
         let members = consensus.getValidatorSet(epoch).call().await.map_err(refused)?;
@@ -106,8 +66,22 @@ impl L1 {
 }
 
 impl Sponsor {
+    /// Connects to the sponsor at `address`, which must belong to this chain.
+    pub async fn open(l1: L1, address: Address) -> Result<Self> {
+        let consensus = &l1.deployment.consensus;
+        let contract = AndeSponsorInstance::new(address, consensus.provider().clone());
+        ensure!(
+            consensus_of(&contract).await? == *consensus.address(),
+            "the sponsor {address} belongs to another chain; check --sponsor"
+        );
+        let terms = contract.terms().call().await.map_err(refused)?;
+        let terms =
+            Terms { delay: terms.delay, delay_blocks: terms.delayBlocks, max_age: terms.maxAge };
+        Ok(Self { l1, contract, terms })
+    }
+
     /// Reads the facts for a proof whose block is in `epoch`, all at the latest L1 block.
-    pub(super) async fn facts(&self, Epoch(epoch): Epoch) -> Result<ChainFacts> {
+    pub async fn facts(&self, Epoch(epoch): Epoch) -> Result<ChainFacts> {
         let consensus = &self.l1.deployment.consensus;
         let latest = self.l1.latest().await?;
         let at = BlockId::hash(latest.hash);
@@ -127,7 +101,7 @@ impl Sponsor {
     }
 
     /// Verifies a proof locally. The outer error means that L1 cannot be read.
-    pub(super) async fn verify(&self, proof: &DelayProof) -> Result<Result<Delay, ProofError>> {
+    pub async fn verify(&self, proof: &DelayProof) -> Result<Result<Delay, ProofError>> {
         let (l1_chain_id, consensus) = (proof.l1_chain_id, proof.consensus);
         // This chain may not have the epoch of another chain's proof.
         if Domain::new(l1_chain_id, consensus, self.l1.domain.l2_chain_id()) != self.l1.domain {
@@ -139,7 +113,7 @@ impl Sponsor {
     }
 
     /// Whether the sponsor has already paid for the sender and nonce of a proof.
-    pub(super) async fn has_paid(&self, delay: &Delay) -> Result<bool> {
+    pub async fn has_paid(&self, delay: &Delay) -> Result<bool> {
         self.contract.isSponsored(delay.sender, delay.nonce).call().await.map_err(refused)
     }
 }

@@ -1,4 +1,4 @@
-//! A signed rollup transaction, as the command line names it.
+//! A signed rollup transaction, given by its hash or its bytes.
 
 use alloy::{
     consensus::{Transaction as _, TxEnvelope, transaction::SignerRecoverable as _},
@@ -8,14 +8,12 @@ use alloy::{
 use ande_primitives::Acceptance;
 use eyre::{Result, ensure, eyre};
 
-/// The help of the argument that names a transaction.
-pub(super) const HELP: &str =
-    "The hash of a pending transaction, or the signed transaction in hex, as from `cast mktx`";
-
 /// A transaction's hash or its signed bytes.
 #[derive(Clone, Debug)]
-pub(super) enum Named {
+pub enum Named {
+    /// The hash of a transaction that a node has.
     Hash(B256),
+    /// The EIP-2718 encoding.
     Raw(Bytes),
 }
 
@@ -29,17 +27,21 @@ impl std::str::FromStr for Named {
 }
 
 /// A decoded transaction with its sender.
-pub(super) struct Signed {
-    pub(super) raw: Bytes,
-    pub(super) hash: B256,
-    pub(super) sender: Address,
+#[derive(Debug)]
+pub struct Signed {
+    /// The EIP-2718 encoding.
+    pub raw: Bytes,
+    /// The transaction hash.
+    pub hash: B256,
+    /// The account that signed.
+    pub sender: Address,
     decoded: TxEnvelope,
 }
 
 impl Signed {
     /// # Errors
     /// The bytes are not a signed transaction for the chain `l2_chain_id`.
-    pub(super) fn decode(raw: Bytes, l2_chain_id: u64) -> Result<Self> {
+    pub fn decode(raw: Bytes, l2_chain_id: u64) -> Result<Self> {
         let malformed =
             || eyre!("the transaction is neither a 32-byte hash nor a signed transaction");
         let decoded = TxEnvelope::decode_2718_exact(&raw).map_err(|_| malformed())?;
@@ -55,7 +57,7 @@ impl Signed {
 
     /// Whether an acceptance describes this transaction correctly. A single wrong one would
     /// invalidate a proof.
-    pub(super) fn matches(&self, acceptance: &Acceptance) -> bool {
+    pub fn matches(&self, acceptance: &Acceptance) -> bool {
         let max_fee_per_gas = U256::from(self.decoded.max_fee_per_gas());
         let max_fee = max_fee_per_gas * U256::from(self.decoded.gas_limit());
         *acceptance

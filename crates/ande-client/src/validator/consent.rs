@@ -1,16 +1,11 @@
 //! The proof by which a voting key consents to vote for an owner's validator.
 
-use alloy::{
-    eips::BlockId,
-    primitives::{Address, B256, Bytes, U256},
-    providers::Provider as _,
-};
-use ande_client::send::refused;
+use alloy::primitives::{Address, B256, Bytes, U256};
 use ande_primitives::SignerKey;
 use ande_signing::{Statement, StatementSigner};
-use eyre::{ContextCompat as _, Result};
+use eyre::Result;
 
-use crate::deployment::Deployment;
+use crate::{deployment::Deployment, provider::l1_time, send::refused};
 
 /// Validity period of a proof: 30 days, because a Safe's owners or a timelock need days. Only the
 /// owner that the proof names can use it, and only once.
@@ -24,8 +19,7 @@ pub(crate) async fn sign_consent(
     node: B256,
 ) -> Result<(SignerKey, Bytes)> {
     let consensus = &deployment.consensus;
-    let latest = consensus.provider().get_block(BlockId::latest()).await?;
-    let now = latest.wrap_err("the L1 endpoint returned no latest block")?.header.timestamp;
+    let now = l1_time(consensus.provider()).await?;
     let proof = SignerKey {
         owner,
         signer: key.validator(),

@@ -1,98 +1,55 @@
 //! Transactions that a validator's owner sends to the contracts.
 
-use std::path::PathBuf;
-
 use alloy::{
     primitives::{Address, B256, Bytes, U256},
     providers::Provider as _,
     rpc::types::TransactionReceipt,
     sol_types::SolCall,
 };
-use ande_client::{
-    amount::format_tokens,
-    send::{Call, refused},
-    text::note,
-};
 use ande_contracts::{AndeConsensus, AndeToken};
 use ande_forks::date;
 use ande_l1::is_development_chain_id;
-use ande_primitives::{SignerKey, ValidatorKey};
+use ande_primitives::SignerKey;
 use ande_signing::StatementSigner;
-use clap::Args;
 use eyre::{ContextCompat as _, Result, ensure};
 
-use super::new_key::NewKey;
+use super::{consent::sign_consent, new_key::NewKey};
 use crate::{
-    consent::sign_consent,
-    deployment::{ChainArgs, Deployment, signer},
-    password::Password,
-    sender::{SendMode, Sender},
+    amount::format_tokens,
+    deployment::Deployment,
+    send::{Call, refused},
+    sender::Sender,
+    text::note,
     validators::{RegisteredValidator, find},
-    voting_key,
 };
 
-/// Source of the owner key. The key itself is never an argument, because all local users can see
-/// arguments.
-#[derive(Debug, Args)]
-pub(crate) struct OwnerKey {
-    /// Key file of the owner [default: the configuration's validator key, which can become an owner
-    /// only on a local L1]
-    #[arg(long, value_name = "FILE", env = "ANDE_OWNER_KEY_FILE", hide_env_values = true)]
-    key: Option<PathBuf>,
-    /// Keystore of the owner, as written by `ande keys` or a wallet
-    #[arg(
-        long,
-        value_name = "FILE",
-        env = "ANDE_OWNER_KEYSTORE",
-        hide_env_values = true,
-        conflicts_with = "key"
-    )]
-    keystore: Option<PathBuf>,
-    #[command(flatten)]
-    password: Password,
-    #[command(flatten)]
-    mode: SendMode,
-}
-
-impl OwnerKey {
-    fn read(&self, chain: &ChainArgs) -> Result<ValidatorKey> {
-        match (&self.key, &self.keystore) {
-            (Some(file), _) => Ok(ande_keys::read_validator_key(file)?),
-            (None, Some(keystore)) => self.password.open(keystore),
-            (None, None) => {
-                let node = chain
-                    .node()?
-                    .wrap_err("no owner key: pass --key, --keystore, --config or --from")?;
-                voting_key::local(&node, "name the owner with --key, --keystore or --from")
-            }
-        }
-    }
-}
-
 /// A contract call whose only argument is the validator ID.
-#[derive(Clone, Copy)]
-pub(super) enum Duty {
+#[derive(Clone, Copy, Debug)]
+pub enum Duty {
+    /// Leave the validator set.
     Exit,
+    /// Withdraw the unlocked stake.
     Claim,
+    /// Leave jail.
     Unjail,
+    /// Keep the seat after a halt.
     ConfirmPresence,
 }
 
 /// An account that owns a validator or is about to register one.
-pub(crate) struct Owner {
-    pub(crate) deployment: Deployment,
-    pub(crate) sender: Sender,
-    pub(crate) address: Address,
+#[derive(Debug)]
+pub struct Owner {
+    /// The consensus contract.
+    pub deployment: Deployment,
+    /// The account that makes the calls.
+    pub sender: Sender,
+    /// The validator's owner, which differs from the sender for a pool.
+    pub address: Address,
 }
 
 impl Owner {
-    pub(crate) async fn open(chain: &ChainArgs, key: &OwnerKey) -> Result<Self> {
-        let sender = key.mode.sender(|| Ok(Some(signer(&key.read(chain)?))))?;
-        let address = sender.address().wrap_err("no owner: pass --key, --keystore or --from")?;
-        Ok(Self { deployment: chain.open().await?, sender, address })
-    }
-
-    pub(super) async fn duty(self, duty: Duty) -> Result<Self> {
+    /// Makes a call for the account's validator.
+    pub async fn duty(self, duty: Duty) -> Result<Self> {
         let id = match duty {
             Duty::Exit | Duty::Claim => self.own().await?,
             // The contract also accepts these calls from the signer.
@@ -112,7 +69,7 @@ impl Owner {
 
     /// Approves the stake and registers a validator that votes with `voting`, or on a local L1
     /// with the owner's own key.
-    pub(super) async fn register(
+    pub async fn register(
         &self,
         node: B256,
         endpoint: String,
@@ -129,7 +86,7 @@ impl Owner {
     }
 
     /// Works like [`Self::register`], for a caller that has checked the choice of the owner.
-    pub(crate) async fn send_registration(
+    pub async fn send_registration(
         &self,
         node: B256,
         endpoint: String,
@@ -158,19 +115,19 @@ impl Owner {
     }
 
     /// Approves the stake and adds it.
-    pub(super) async fn top_up(&self, amount: U256) -> Result<()> {
+    pub async fn top_up(&self, amount: U256) -> Result<()> {
         let id = self.own().await?;
         self.approve(amount).await?;
         self.send(&AndeConsensus::topUpCall { id, amount }).await.map(drop)
     }
 
     /// Rotates the signer key. Returns the first epoch of the new key if the call was sent.
-    pub(super) async fn rotate(&self, new: &NewKey) -> Result<Option<u64>> {
+    pub async fn rotate(&self, new: &NewKey) -> Result<Option<u64>> {
         let domain = self.deployment.domain().await?;
         let consensus = &self.deployment.consensus;
         let id = self.own().await?;
         let node = consensus.getValidator(id).call().await.map_err(refused)?.p2pPeerId;
-        let (proof, signature) = self.consent(&*new.open().await?, node).await?;
+        let (proof, signature) = self.consent(&*new.open()?, node).await?;
         let call = AndeConsensus::rotateSignerCall {
             id,
             newSigner: proof.signer,
@@ -214,7 +171,7 @@ impl Owner {
 
     /// Fails if the sending account is the voting key `voting`, unless L1 is a development chain.
     /// That key is on a machine that is always online.
-    pub(crate) async fn require_apart(&self, voting: Address) -> Result<()> {
+    pub async fn require_apart(&self, voting: Address) -> Result<()> {
         if self.sender.address() != Some(voting) {
             return Ok(());
         }
@@ -229,13 +186,13 @@ impl Owner {
     }
 
     /// Lets another account become the owner.
-    pub(super) async fn offer(&self, to: Address) -> Result<()> {
+    pub async fn offer(&self, to: Address) -> Result<()> {
         let id = self.own().await?;
         self.send(&AndeConsensus::transferValidatorCall { id, newOwner: to }).await.map(drop)
     }
 
     /// Becomes the owner of a validator that was offered.
-    pub(super) async fn accept(&self, who: &str) -> Result<()> {
+    pub async fn accept(&self, who: &str) -> Result<()> {
         let id = find(&self.deployment, who).await?;
         let validator = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
         self.require_apart(validator.signer).await?;
@@ -243,7 +200,7 @@ impl Owner {
     }
 
     /// Replaces node id and endpoint.
-    pub(super) async fn update(&self, node: B256, endpoint: String) -> Result<()> {
+    pub async fn update(&self, node: B256, endpoint: String) -> Result<()> {
         let id = self.own().await?;
         let call = AndeConsensus::updateEndpointCall { id, p2pPeerId: node, rpcEndpoint: endpoint };
         self.send(&call).await.map(drop)
@@ -285,16 +242,16 @@ impl Owner {
     }
 
     /// Returns the ID of the account's validator, if it owns one.
-    pub(super) async fn validator(&self) -> Result<Option<u32>> {
+    pub async fn validator(&self) -> Result<Option<u32>> {
         let id = self.deployment.consensus.idOfOwner(self.address).call().await;
         Ok(Some(id.map_err(refused)?).filter(|id| *id != 0))
     }
 
     /// Reads the account's validator from the contract.
-    pub(super) async fn registered(&self) -> Result<Option<RegisteredValidator>> {
+    pub async fn registered(&self) -> Result<Option<RegisteredValidator>> {
         let Some(id) = self.validator().await? else { return Ok(None) };
         let view = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
-        Ok(Some(RegisteredValidator::of(&view)))
+        Ok(Some(RegisteredValidator::from(&view)))
     }
 
     /// Returns the ID of the account's validator, or fails if it owns none.

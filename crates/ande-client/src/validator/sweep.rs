@@ -1,7 +1,4 @@
-//! `ande validator sweep`: empties a voting key's accounts on the rollup, also through a remote
-//! signer.
-
-use std::path::PathBuf;
+//! Empties a voting key's accounts on the rollup, also through a remote signer.
 
 use alloy::{
     consensus::{SignableTransaction as _, TxEip1559},
@@ -11,110 +8,72 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolCall as _,
 };
-use ande_client::{
-    address::parse_address,
-    amount::format_tokens,
+use ande_fees::{AndeFees, FUND};
+use ande_primitives::Domain;
+use ande_signing::{L1Transaction, Statement, StatementSigner};
+use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
+use url::Url;
+
+use crate::{
     pending_transaction::PendingTransaction,
     provider::provider,
     send::{Call, refused, send},
 };
-use ande_fees::{AndeFees, FUND};
-use ande_primitives::Domain;
-use ande_signing::{L1Transaction, Statement, StatementSigner};
-use clap::Args;
-use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use serde_json::json;
-use url::Url;
-
-use crate::{
-    commands::bridge::Payer, config_file::local_url, deployment::ChainArgs, output::Output,
-    voting_key,
-};
-
-#[derive(Debug, Args)]
-pub(crate) struct SweepArgs {
-    /// JSON-RPC endpoint of a rollup node [default: the configured node]
-    #[arg(long, value_name = "URL")]
-    node: Option<Url>,
-    /// Chain ID of the rollup [default: that of the configuration]
-    #[arg(long, value_name = "ID")]
-    l2_chain_id: Option<u64>,
-    /// Key file of the voting key [default: the configuration's validator key or signer]
-    #[arg(long, value_name = "FILE")]
-    signer_key: Option<PathBuf>,
-    /// Recipient on the rollup [default: the paying account]
-    #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
-    to: Option<Address>,
-    #[command(flatten)]
-    payer: Payer,
-    /// Only show the amounts
-    #[arg(long)]
-    dry_run: bool,
-}
 
 /// A voting key as an account on the rollup.
-struct Account {
+#[derive(Debug)]
+pub struct VotingAccount {
     key: Box<dyn StatementSigner>,
+    url: Url,
     rollup: DynProvider,
     /// Not taken from the node, which could name L1 and so get signatures that are valid there.
     chain_id: u64,
 }
 
-impl SweepArgs {
-    pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let config = chain.node()?;
-        let key: Box<dyn StatementSigner> = match (&self.signer_key, &config) {
-            (Some(file), _) => Box::new(ande_keys::read_validator_key(file)?),
-            (None, config) => voting_key::open(
-                config.as_ref().wrap_err("no voting key: pass --config or --signer-key")?,
-            )?,
-        };
-        let chain_id = self.l2_chain_id.or(config.as_ref().map(|it| it.chain.l2_chain_id));
-        let chain_id = chain_id.wrap_err("no chain ID: pass --config or --l2-chain-id")?;
-        let url = match (self.node, config) {
-            (Some(url), _) => url,
-            (None, config) => {
-                let config = config.wrap_err("no rollup node: pass --node or --config")?;
-                local_url(config.ops_listen).parse()?
-            }
-        };
-        let (from, payer) = (key.validator(), self.payer.key()?);
-        let to = self.to.or(payer.as_ref().map(PrivateKeySigner::address));
-        let to = to.wrap_err("no recipient: pass --to, --key or --keystore")?;
+/// The amounts of a sweep, in wei.
+#[derive(Debug)]
+pub struct Swept {
+    /// The refunds taken from the fee fund.
+    pub refunds: U256,
+    /// The key's balance, less the gas.
+    pub ether: U256,
+    /// The amount that the fee fund still owes.
+    pub owed: U256,
+}
+
+impl VotingAccount {
+    /// Connects to the rollup node at `url`. `chain_id` must come from the user.
+    pub fn new(key: Box<dyn StatementSigner>, url: Url, chain_id: u64) -> Result<Self> {
+        Ok(Self { key, rollup: provider(&url)?, url, chain_id })
+    }
+
+    /// Pays the key's refunds and ether to `to`. `payer` supplies missing gas.
+    pub async fn sweep(
+        &self,
+        to: Address,
+        payer: Option<&PrivateKeySigner>,
+        dry_run: bool,
+    ) -> Result<Swept> {
+        let from = self.key.validator();
         ensure!(
             !to.is_zero() && to != from,
             "{to} cannot be the recipient; pass another with --to"
         );
-        let account = Account { key, rollup: provider(&url)?, chain_id };
         let (refunds, owed) =
-            account.refunds().await.wrap_err_with(|| format!("cannot read {url}"))?;
-        if !self.dry_run && !refunds.is_zero() {
+            self.refunds().await.wrap_err_with(|| format!("cannot read {}", self.url))?;
+        if !dry_run && !refunds.is_zero() {
             let input = AndeFees::withdrawCall { to }.abi_encode().into();
-            account.send(account.prepare(FUND, input).await?, payer.as_ref()).await?;
+            self.send(self.prepare(FUND, input).await?, payer).await?;
         }
-        let mut transfer = account.prepare(to, Bytes::new()).await?;
-        transfer.value = account.rollup.get_balance(from).await?.saturating_sub(cost(&transfer));
+        let mut transfer = self.prepare(to, Bytes::new()).await?;
+        transfer.value = self.rollup.get_balance(from).await?.saturating_sub(cost(&transfer));
         let ether = transfer.value;
-        if !self.dry_run && !ether.is_zero() {
-            account.send(transfer, None).await?;
+        if !dry_run && !ether.is_zero() {
+            self.send(transfer, None).await?;
         }
-        let [refunds, ether, owed] = [refunds, ether, owed].map(format_tokens);
-        let verb = if self.dry_run { "would pay" } else { "paid" };
-        let mut text = format!(
-            "{verb} {refunds} ether of refunds and {ether} ether of {from} to {to} on the rollup\n"
-        );
-        if owed != "0" {
-            text +=
-                &format!("the fee fund still owes {owed} ether: run this again once it has paid\n");
-        }
-        let done = json!({
-            "dry_run": self.dry_run, "to": to, "refunds": refunds, "ether": ether, "owed": owed,
-        });
-        output.show(&done, |_| text)
+        Ok(Swept { refunds, ether, owed })
     }
-}
 
-impl Account {
     /// Returns what the fee fund has credited to the key, and what it still owes.
     async fn refunds(&self) -> Result<(U256, U256)> {
         if self.rollup.get_code_at(FUND).await?.is_empty() {

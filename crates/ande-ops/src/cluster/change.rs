@@ -6,72 +6,103 @@ use std::{
 };
 
 use alloy::{
-    network::{EthereumWallet, TransactionBuilder as _},
     primitives::{Address, B256},
-    providers::{Provider as _, ProviderBuilder},
-    rpc::types::TransactionRequest,
+    providers::Provider as _,
+};
+use ande_client::{
+    deployment::signer,
+    send::{Call, send},
+    voting_key,
 };
 use ande_config::{ClusterConfig, ClusterMember, Mode, NodeConfig};
-use ande_devnet::wait_for_receipt;
 use ande_keys::read_validator_key;
 use ande_membership::{CLUSTER_ADDRESS, ClusterChange};
 use ande_primitives::Height;
-use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use humantime::parse_duration;
 use serde::Serialize;
+use url::Url;
 
 use super::{
-    members::{local_provider, voters},
+    members::{local_provider, newcomer, position, voters},
     readiness::require_fit,
 };
-use crate::{config_file::ConfigFile, deployment::signer, nodes::Role, voting_key};
+use crate::{config::load_with_members, fitness::Role};
 
 /// Interval at which the configuration is re-read.
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Timeout for the node to store a change that is in a block.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Options common to all membership changes.
-#[derive(Debug, Args)]
-pub(crate) struct Change {
-    /// Configuration file of the local member, whose key signs the change
-    #[command(flatten)]
-    config: ConfigFile,
-    /// Consensus mode after the change [default: unchanged]
-    #[arg(long, value_enum)]
-    mode: Option<Mode>,
-    /// Key file of a funded account on this chain that pays for the transaction [default: the
-    /// member's key]
-    #[arg(long, value_name = "FILE")]
-    pay_with: Option<PathBuf>,
-    /// Print the resulting members without changing anything
-    #[arg(long)]
-    dry_run: bool,
-    /// Apply the change even though the chain may stall: a new or promoted member, or a
-    /// majority of the voters, is down, behind or not ready; or L1 contracts expect the old members
-    #[arg(long)]
-    force: bool,
-    /// Timeout for the change to be included in a block
-    #[arg(long, value_name = "TIME", default_value = "30s", value_parser = parse_duration)]
-    timeout: Duration,
+/// Time for a new member to restart and connect to the others.
+const JOIN_DELAY: Duration = Duration::from_secs(5);
+
+/// The options of a membership change.
+#[derive(Debug)]
+pub struct Change {
+    /// Configuration file of the local member, whose key signs the change.
+    pub file: PathBuf,
+    /// The mode after the change, unless it stays.
+    pub mode: Option<Mode>,
+    /// Key file of the paying account, unless the member pays.
+    pub pay_with: Option<PathBuf>,
+    /// Only compute the resulting members.
+    pub dry_run: bool,
+    /// Skip the checks that keep the chain from stalling.
+    pub force: bool,
+    /// Timeout for the change to be included in a block.
+    pub timeout: Duration,
 }
 
 /// Result of a membership change.
 #[derive(Debug, Serialize)]
-pub(super) struct Changed {
+pub struct Changed {
     /// None when nothing was changed.
     transaction: Option<B256>,
-    first_height: Option<u64>,
-    mode: Mode,
+    /// The first block of the new members; `None` when nothing was changed.
+    pub first_height: Option<u64>,
+    /// The mode after the change.
+    pub mode: Mode,
     /// Members in order of leader priority.
-    members: Vec<String>,
+    pub members: Vec<String>,
 }
 
 impl Change {
+    /// Adds the nodes at these endpoints, with the lowest leader priority.
+    pub async fn add(&self, nodes: Vec<Url>) -> Result<Changed> {
+        let (config, last) = self.read().await?;
+        let mut members = last.members;
+        for url in nodes {
+            members.push(newcomer(&config, url).await?);
+        }
+        // New members must restart before their votes are needed.
+        self.make(members, None, JOIN_DELAY).await
+    }
+
+    /// Removes the members with these endpoints or signer addresses.
+    pub async fn remove(&self, gone: &[String]) -> Result<Changed> {
+        let mut members = self.read().await?.1.members;
+        for member in gone {
+            members.remove(position(&members, member)?);
+        }
+        ensure!(
+            !members.is_empty(),
+            "cannot remove all members: the chain would produce no blocks"
+        );
+        self.make(members, None, Duration::ZERO).await
+    }
+
+    /// Gives the member with this endpoint or signer address the highest leader priority.
+    pub async fn promote(&self, member: &str) -> Result<Changed> {
+        let mut members = self.read().await?.1.members;
+        let position = position(&members, member)?;
+        members[..=position].rotate_right(1);
+        let leader = members[0].signer;
+        self.make(members, Some(leader), Duration::ZERO).await
+    }
+
     /// Returns the configuration and its latest `[[cluster]]`.
-    pub(super) async fn read(&self) -> Result<(NodeConfig, ClusterConfig)> {
-        let config = self.config.node_with_members().await?;
+    async fn read(&self) -> Result<(NodeConfig, ClusterConfig)> {
+        let config = load_with_members(&self.file).await?;
         let last = config.clusters.last().cloned().wrap_err(
             "the validator set of this chain comes from the L1 contract: see `ande validator \
              register`",
@@ -81,7 +112,7 @@ impl Change {
 
     /// Switches the chain to `members` after the number of blocks that `delay` takes under load,
     /// and waits until the local node has stored the change. `leader` is the promoted member.
-    pub(super) async fn make(
+    async fn make(
         &self,
         members: Vec<ClusterMember>,
         leader: Option<Address>,
@@ -117,16 +148,16 @@ impl Change {
             fallback: None,
         };
         let change = ClusterChange::new(&config.clusters, &next)?;
-        let mut answer = Changed {
+        let mut result = Changed {
             transaction: None,
             first_height: None,
             mode,
             members: next.members.iter().map(|it| it.endpoint.to_string()).collect(),
         };
         if self.dry_run {
-            return Ok(answer);
+            return Ok(result);
         }
-        answer.transaction = Some(self.send(&config, &change).await?);
+        result.transaction = Some(self.send(&config, &change).await?);
         let since = Instant::now();
         let changed = loop {
             let clusters = self.read().await?.0.clusters;
@@ -145,8 +176,8 @@ impl Change {
             changed.members == next.members,
             "another membership change was included first; try again"
         );
-        answer.first_height = Some(changed.first.0);
-        Ok(answer)
+        result.first_height = Some(changed.first.0);
+        Ok(result)
     }
 
     /// Sends the signed change to the local node and waits for its inclusion.
@@ -158,34 +189,17 @@ impl Change {
         };
         let (genesis, key) = (ande_config::genesis_hash(config)?, voting_key::open(config)?);
         let input = change.signed(genesis, &config.domain(), &*key).await?;
-        let wallet = EthereumWallet::from(signer(&payer));
-        let provider =
-            ProviderBuilder::new().wallet(wallet).connect_provider(local_provider(config)?);
+        let provider = local_provider(config)?.erased();
         ensure!(
             !provider.get_balance(payer.address()).await?.is_zero(),
             "{} has no ether on this chain to pay for the transaction: send it some, or name another \
              key with --pay-with",
             payer.address()
         );
-        let request = TransactionRequest::default().with_to(CLUSTER_ADDRESS).with_input(input);
-        let hash = *provider.send_transaction(request).await?.tx_hash();
-        let receipt = tokio::time::timeout(self.timeout, wait_for_receipt(&provider, hash)).await;
+        let (call, payer) = (Call::raw(CLUSTER_ADDRESS, input), signer(&payer));
+        let receipt = tokio::time::timeout(self.timeout, send(&provider, &call, &payer)).await;
         let receipt =
             receipt.wrap_err("timed out waiting for a block that includes the change")??;
         Ok(receipt.transaction_hash)
-    }
-}
-
-impl Changed {
-    pub(super) fn lines(&self) -> String {
-        let mode = self.mode.name();
-        let mut text = match self.first_height {
-            Some(first) => format!("mode {mode} from height {first}, with members\n"),
-            None => format!("would be mode {mode}, with members\n"),
-        };
-        for member in &self.members {
-            text.push_str(&format!("  {member}\n"));
-        }
-        text
     }
 }

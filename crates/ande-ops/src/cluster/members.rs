@@ -3,17 +3,15 @@
 use std::time::Duration;
 
 use alloy::providers::{ProviderBuilder, RootProvider};
+use ande_client::provider::local_url;
 use ande_config::{ClusterMember, Mode, NodeConfig};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-use crate::{
-    config_file::local_url,
-    nodes::{ask_one, direct_client},
-};
+use crate::nodes::{ask_one, direct_client};
 
 /// Timeout for a request to a node.
-pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Returns the index of the member with the given endpoint or signer address.
 pub(super) fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
@@ -28,7 +26,7 @@ pub(super) fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
 }
 
 /// Returns the members that vote. In mode single only the first member does.
-pub(super) fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
+pub fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
     if mode == Mode::Single { &members[..1] } else { members }
 }
 
@@ -63,16 +61,17 @@ pub(super) async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<Clust
 }
 
 /// Returns the JSON-RPC URL of the local node.
-pub(super) fn rpc(config: &NodeConfig) -> Result<Url> {
+pub fn rpc(config: &NodeConfig) -> Result<Url> {
     Ok(local_url(config.rpc.listen).parse()?)
 }
 
-pub(super) fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
+/// Connects to the JSON-RPC listener of the local node.
+pub fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
     provider_of(rpc(config)?)
 }
 
 /// Connects to a member directly, ignoring proxy variables as the members themselves do.
-pub(super) fn provider_of(member: Url) -> Result<RootProvider> {
+pub fn provider_of(member: Url) -> Result<RootProvider> {
     let http = crate::nodes::direct_client(ande_http_client::RPC_ANSWER)?;
     Ok(ProviderBuilder::default().connect_reqwest(http, member))
 }

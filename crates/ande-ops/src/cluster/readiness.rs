@@ -1,18 +1,19 @@
 //! Checks that the members of a future cluster can produce its blocks.
 
 use alloy::primitives::Address;
+use ande_client::provider::local_url;
 use ande_config::{ClusterMember, NodeConfig};
 use eyre::{Result, ensure, eyre};
 
 use super::members::REQUEST_TIMEOUT;
 use crate::{
-    config_file::local_url,
-    nodes::{Asked, Fitness, NodeStatus, Role, ask_all, ask_one, direct_client, patiently},
+    fitness::{Fitness, Role, retry_while_catching_up},
+    nodes::{Asked, NodeStatus, ask_all, ask_one, direct_client},
 };
 
 /// Requires a majority of `voters` to be fit, because undoing a change needs a block. A voter whose
 /// role is not [`Role::Voter`] must be fit itself.
-pub(super) async fn require_fit(
+pub async fn require_fit(
     config: &NodeConfig,
     voters: &[ClusterMember],
     role: impl Fn(Address) -> Role,
@@ -23,7 +24,7 @@ pub(super) async fn require_fit(
         own.map_err(|error| eyre!("the local node does not respond: {error}"))
     };
     let head = own().await?.known_height();
-    patiently(async || {
+    retry_while_catching_up(async || {
         let (own, asked) =
             tokio::join!(own(), ask_all(&http, voters.iter().map(|it| it.endpoint.to_string())));
         let voters = voters.iter().map(|it| (it.signer, role(it.signer)));

@@ -1,8 +1,7 @@
-//! `ande tx prove`: adds a later block to the receipts.
+//! Waits for a block that proves a delay, and adds it to the receipts.
 
 use std::{
     cmp::Reverse,
-    path::PathBuf,
     time::{Duration, Instant},
 };
 
@@ -11,26 +10,19 @@ use alloy::{
     primitives::Bytes,
     rpc::types::{EIP1186AccountProofResponse, Header as RpcHeader},
 };
-use ande_client::text::note;
+use ande_client::{text::note, tx::Sponsor};
 use ande_delay::{ChainFacts, Delay, DelayProof, PROOF_VERSION, ProofError, is_enough};
 use ande_primitives::{
     Canonical as _, CommitSignature, Header, MAX_COMMITTEE, SignedAcceptance, Vote,
 };
-use clap::Args;
 use eyre::{Result, bail, ensure, eyre};
-use humantime::parse_duration;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::{
-    files,
-    l1::{L1Args, Sponsor},
     receipts::Receipts,
-    sources::{Source, SourceArgs, Sources},
-    transaction::{self, Named},
-    verify::describe,
+    sources::{Source, Sources},
 };
-use crate::output::Output;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of polls of the user's node, after which the validators are polled in turn with it.
@@ -38,49 +30,9 @@ const NODE_POLLS: usize = 5;
 /// Interval between progress notes.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 
-#[derive(Debug, Args)]
-#[command(group(clap::ArgGroup::new("subject").required(true)))]
-pub(super) struct ProveArgs {
-    #[arg(help = transaction::HELP, group = "subject")]
-    transaction: Option<Named>,
-    /// Use the receipts in this file: that of `ande tx receipts --out`, or an expired proof
-    #[arg(long, value_name = "FILE", group = "subject")]
-    receipts: Option<PathBuf>,
-    /// Write the proof to this new file
-    #[arg(long, value_name = "FILE")]
-    out: PathBuf,
-    /// Maximum time to wait for a block, after the sponsor's delay has passed
-    #[arg(long, value_name = "TIME", default_value = "10m", value_parser = parse_duration)]
-    timeout: Duration,
-    #[command(flatten)]
-    sources: SourceArgs,
-    #[command(flatten)]
-    l1: L1Args,
-}
-
-impl ProveArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        files::check_new(&self.out)?;
-        let sponsor = self.l1.open_sponsor().await?;
-        let sources = Sources::new(&self.sources, &sponsor.l1)?;
-        let receipts = match (self.transaction, &self.receipts) {
-            (Some(named), _) => Receipts::collect(&sources, named).await?,
-            (None, Some(file)) => Receipts::read(&sponsor.l1, file).await?,
-            (None, None) => bail!("pass a transaction or --receipts"),
-        };
-        ensure!(receipts.are_enough(), receipts.shortfall());
-        wait_for_delay(&sponsor, &receipts).await;
-        let (proof, delay) = wait_for_proof(&sponsor, &sources, &receipts, self.timeout).await?;
-        files::write(&self.out, &proof)?;
-        output.show(&delay, describe)?;
-        note(&format!("next: ande tx force --proof {}", self.out.display()));
-        Ok(())
-    }
-}
-
 /// Waits until the oldest acceptance is old enough. The clocks of validators are untrusted, so the
 /// wait never exceeds the sponsor's delay.
-async fn wait_for_delay(Sponsor { terms, .. }: &Sponsor, receipts: &Receipts) {
+pub async fn wait_for_delay(Sponsor { terms, .. }: &Sponsor, receipts: &Receipts) {
     let earliest = receipts.acceptances.iter().map(|it| terms.earliest_block(&it.acceptance).1);
     let wait = earliest.min().unwrap_or_default().saturating_sub(ande_clock::now_ms());
     let mut left = Duration::from_millis(wait).min(Duration::from_secs(terms.delay.into()));
@@ -93,7 +45,7 @@ async fn wait_for_delay(Sponsor { terms, .. }: &Sponsor, receipts: &Receipts) {
 }
 
 /// Polls one node at a time until its latest block gives a valid proof.
-async fn wait_for_proof(
+pub async fn wait_for_proof(
     sponsor: &Sponsor,
     sources: &Sources<'_>,
     receipts: &Receipts,

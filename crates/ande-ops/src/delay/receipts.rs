@@ -1,88 +1,44 @@
-//! `ande tx receipts`: collects and verifies the validators' acceptances of a transaction.
+//! Collects and verifies the validators' acceptances of a transaction.
 
-use std::{
-    collections::BTreeSet,
-    path::{Path, PathBuf},
-    time::Duration,
-};
+use std::{collections::BTreeSet, path::Path, time::Duration};
 
 use alloy::primitives::{B256, Bytes};
-use ande_client::text::{note, plain, table};
+use ande_client::{
+    text::{note, plain},
+    tx::{L1, Named, Signed, files},
+};
 use ande_delay::is_enough;
-use ande_forks::date;
 use ande_primitives::{Committee, Domain, Era, MAX_COMMITTEE, SignedAcceptance};
-use clap::Args;
 use eyre::{Result, eyre};
 use futures::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::{
-    files,
-    l1::{L1, L1Args},
-    sources::{Source, SourceArgs, Sources},
-    transaction::{self, Named, Signed},
-};
-use crate::output::{BadNews, Output};
+use super::sources::{Source, Sources};
 
 /// Number of times that the nodes are asked. Gossip needs a moment to reach every validator.
 const ATTEMPTS: usize = 3;
 /// Pause between attempts. A node reuses the validators' responses for a second.
 const RETRY_DELAY: Duration = Duration::from_millis(1_200);
 
-#[derive(Debug, Args)]
-pub(super) struct ReceiptsArgs {
-    #[arg(help = transaction::HELP)]
-    transaction: Named,
-    /// Write the receipts to this new file, for `ande tx prove --receipts`
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
-    #[command(flatten)]
-    sources: SourceArgs,
-    #[command(flatten)]
-    l1: L1Args,
-}
-
-impl ReceiptsArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        self.out.as_deref().map(files::check_new).transpose()?;
-        let l1 = self.l1.open().await?;
-        let receipts =
-            Receipts::collect(&Sources::new(&self.sources, &l1)?, self.transaction).await?;
-        let file = receipts.to_file();
-        if let Some(out) = self.out.filter(|_| receipts.are_enough()) {
-            files::write(&out, &file)?;
-        }
-        let result = json!({
-            "transaction": receipts.transaction.hash,
-            "acceptances": file.acceptances,
-            "signed_weight": receipts.weight(),
-            "total_weight": receipts.committee.total_weight(),
-            "enough": receipts.are_enough(),
-        });
-        output.show(&result, |_| receipts.text())?;
-        if receipts.are_enough() {
-            return Ok(());
-        }
-        note(&receipts.shortfall());
-        Err(BadNews.into())
-    }
-}
-
 /// The receipt file. A proof file has these members too, so its receipts can serve a newer proof.
-#[derive(Deserialize, Serialize)]
-struct ReceiptFile {
+#[derive(Debug, Deserialize, Serialize)]
+pub struct ReceiptFile {
     transaction: Bytes,
     acceptances: Vec<SignedAcceptance>,
 }
 
 /// Verified acceptances of one transaction, each from a different member of the current set.
-pub(super) struct Receipts {
-    pub(super) transaction: Signed,
-    pub(super) acceptances: Vec<SignedAcceptance>,
+#[derive(Debug)]
+pub struct Receipts {
+    /// The accepted transaction.
+    pub transaction: Signed,
+    /// The validators' signed receipts.
+    pub acceptances: Vec<SignedAcceptance>,
     domain: Domain,
     era: Era,
-    committee: Committee,
+    /// The current validator set.
+    pub committee: Committee,
 }
 
 impl Receipts {
@@ -92,7 +48,7 @@ impl Receipts {
     }
 
     /// Reads a receipt file or a proof file, and keeps its valid acceptances.
-    pub(super) async fn read(l1: &L1, path: &Path) -> Result<Self> {
+    pub async fn read(l1: &L1, path: &Path) -> Result<Self> {
         let file: ReceiptFile = serde_json::from_slice(&files::read(path)?).map_err(|error| {
             let (path, reason) = (path.display(), plain(&error.to_string()));
             eyre!("{path} has no receipts: {reason}; write them with `ande tx receipts --out`")
@@ -105,7 +61,7 @@ impl Receipts {
 
     /// Sends the transaction to the node and requests its acceptances. If those are not enough,
     /// does the same with each validator.
-    pub(super) async fn collect(sources: &Sources<'_>, named: Named) -> Result<Self> {
+    pub async fn collect(sources: &Sources<'_>, named: Named) -> Result<Self> {
         let mut receipts = Self::new(sources.l1, sources.resolve(named).await?).await?;
         note(&format!("collecting receipts for {}", receipts.transaction.hash));
         let mut problems = BTreeSet::new();
@@ -153,17 +109,19 @@ impl Receipts {
         }
     }
 
-    fn weight(&self) -> u64 {
+    /// Returns the weight of the validators that have signed.
+    pub fn weight(&self) -> u64 {
         let members = self.acceptances.iter().filter_map(|it| self.committee.get(it.signer));
         members.map(|member| member.weight).sum()
     }
 
-    pub(super) fn are_enough(&self) -> bool {
+    /// Returns whether more than a third of the weight has signed.
+    pub fn are_enough(&self) -> bool {
         is_enough(self.weight(), self.committee.total_weight())
     }
 
     /// Explains why there may be too few acceptances, and names the remedies.
-    pub(super) fn shortfall(&self) -> String {
+    pub fn shortfall(&self) -> String {
         format!(
             "the receipts have weight {} of {}, and a proof needs more than a third. Validators \
              sign only for a pending transaction that has its sender's next nonce, is funded and \
@@ -175,29 +133,9 @@ impl Receipts {
         )
     }
 
-    fn to_file(&self) -> ReceiptFile {
+    /// Returns the content of a receipt file.
+    pub fn to_file(&self) -> ReceiptFile {
         let transaction = self.transaction.raw.clone();
         ReceiptFile { transaction, acceptances: self.acceptances.clone() }
-    }
-
-    fn text(&self) -> String {
-        let row = |signed: &SignedAcceptance| {
-            let member = self.committee.get(signed.signer)?;
-            Some(vec![
-                member.id.to_string(),
-                member.signer.to_string(),
-                member.weight.to_string(),
-                signed.acceptance.height.to_string(),
-                date(signed.acceptance.timestamp_ms / 1000),
-            ])
-        };
-        let rows: Vec<_> = self.acceptances.iter().filter_map(row).collect();
-        format!(
-            "{}weight {} of {}: {} for a proof\n",
-            table(&["ID", "SIGNER", "WEIGHT", "HEIGHT", "SIGNED"], &rows),
-            self.weight(),
-            self.committee.total_weight(),
-            if self.are_enough() { "enough" } else { "not enough" }
-        )
     }
 }

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use alloy::primitives::{B256, Bytes, keccak256};
-use ande_client::text::{note, plain};
-use clap::Args;
+use ande_client::{
+    text::{note, plain},
+    tx::{L1, Named, Signed},
+};
 use eyre::{ContextCompat as _, Result, eyre};
 use futures::future::join_all;
 use serde::de::DeserializeOwned;
@@ -12,39 +14,27 @@ use serde_json::{Value, json};
 use tokio::sync::OnceCell;
 use url::Url;
 
-use super::{
-    l1::L1,
-    transaction::{Named, Signed},
-};
 use crate::nodes::{ask_registered, call_node};
 
 /// Timeout for a node's response. A node itself waits two seconds for the other validators.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 
-#[derive(Debug, Args)]
-pub(super) struct SourceArgs {
-    /// JSON-RPC endpoint of a node, which need not be trusted. If it withholds something, the
-    /// command asks the validators' registered endpoints
-    #[arg(long, value_name = "URL", default_value = "http://127.0.0.1:8545")]
-    node: Url,
-    /// Ask only the endpoints that the validators have registered on L1
-    #[arg(long, conflicts_with = "node")]
-    direct: bool,
-}
-
 /// A JSON-RPC endpoint.
-pub(super) struct Source {
+#[derive(Debug)]
+pub struct Source {
     http: reqwest::Client,
     pub(super) url: String,
 }
 
 impl Source {
-    pub(super) fn new(url: &Url) -> Result<Self> {
+    /// Creates a client for the endpoint at `url`.
+    pub fn new(url: &Url) -> Result<Self> {
         let http = ande_http_client::within([url], RESPONSE_TIMEOUT).build()?;
         Ok(Self { http, url: url.to_string() })
     }
 
-    pub(super) async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
+    /// Calls a JSON-RPC method. The error is safe to print.
+    pub async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
         let result = call_node(&self.http, &self.url, method, params).await;
         result
             .and_then(|result| serde_json::from_value(result).map_err(|it| plain(&it.to_string())))
@@ -52,23 +42,25 @@ impl Source {
     }
 
     /// Returns the bytes of a transaction, if the node has it.
-    pub(super) async fn transaction(&self, hash: B256) -> Result<Option<Bytes>> {
+    pub async fn transaction(&self, hash: B256) -> Result<Option<Bytes>> {
         let raw: Option<Bytes> = self.call("eth_getRawTransactionByHash", json!([hash])).await?;
         Ok(raw.filter(|raw| keccak256(raw) == hash))
     }
 }
 
 /// The user's node, and the validators, which are contacted only when they are needed.
-pub(super) struct Sources<'a> {
+#[derive(Debug)]
+pub struct Sources<'a> {
     pub(super) l1: &'a L1,
-    /// `None` with `--direct`.
-    pub(super) node: Option<Source>,
+    /// `None` if only the validators are queried.
+    pub node: Option<Source>,
     validators: OnceCell<Vec<Source>>,
 }
 
 impl<'a> Sources<'a> {
-    pub(super) fn new(args: &SourceArgs, l1: &'a L1) -> Result<Self> {
-        let node = (!args.direct).then(|| Source::new(&args.node)).transpose()?;
+    /// Without a `node`, only the validators are queried.
+    pub fn new(node: Option<&Url>, l1: &'a L1) -> Result<Self> {
+        let node = node.map(Source::new).transpose()?;
         Ok(Self { l1, node, validators: OnceCell::new() })
     }
 

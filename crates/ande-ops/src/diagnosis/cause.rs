@@ -2,21 +2,21 @@
 
 use serde::Serialize;
 
-/// The reason that matters.
+/// The most important cause of a stall.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Cause {
+pub enum Cause {
     /// Blocks come, or there is nothing to order.
     NotStalled,
     /// Operators paused so many nodes that the others decide nothing.
     Paused,
-    /// No node answers.
+    /// No node responds.
     NoAnswer,
     /// No responding node knows whether there are newer blocks.
     HeadUnknown,
     /// Blocks come, but the node rejects every transaction.
     TransactionsRejected,
-    /// The settlement chain cannot be read and the next set is needed.
+    /// L1 cannot be read and the next set is needed.
     SettlementDown,
     /// The chain has no first validator set yet.
     NotLaunched,
@@ -28,9 +28,9 @@ pub(crate) enum Cause {
     PosterUnfunded,
     /// The contract ended the era and has no sets before it is relaunched.
     ContractHalted,
-    /// Engines refuse to go on.
+    /// Consensus engines have halted.
     Halted,
-    /// Execution clients give no verdicts.
+    /// Execution clients do not validate blocks.
     ExecutionClientDown,
     /// Signers or slashing protection do not sign votes.
     SignerDown,
@@ -40,12 +40,12 @@ pub(crate) enum Cause {
     BlocksRefused,
     /// Too little weight takes part.
     QuorumMissing,
-    /// All are there, and no node reaches a quorum.
+    /// All validators run, but no node is connected to a quorum.
     Partitioned,
     /// The proposer of the round is missing.
     ProposerDown,
     /// Clocks differ, or went back behind the chain.
     ClockSkew,
-    /// Something else.
+    /// The cause is not known.
     Unknown,
 }

@@ -12,98 +12,36 @@ mod settings;
 mod stalled;
 #[cfg(test)]
 mod tests;
+mod verdict;
 
-use std::{collections::BTreeMap, fmt::Write as _};
+use std::fmt::Write as _;
 
-use eyre::Result;
-use serde::Serialize;
-
-pub(crate) use clocks::CLOCK_SKEW_MS;
-pub(crate) use format::{named, time, trouble};
-pub(crate) use reports::{silent, what};
-pub(crate) use settings::differences;
-
-pub(crate) use self::cause::Cause;
 use self::{
     facts::{Facts, progress},
+    launch::not_launched,
     missing::missing,
     stalled::{why_paused, why_stalled},
 };
-use crate::{
-    deployment::ChainArgs,
-    nodes::{Asked, NodeArgs, NodeStatus, Phase},
+use crate::nodes::{Asked, NodeStatus, Phase};
+
+pub use self::{
+    cause::Cause,
+    format::{named, time, trouble},
+    launch::diagnose_launch,
+    verdict::Diagnosis,
+};
+pub(crate) use self::{
+    clocks::CLOCK_SKEW_MS,
+    reports::{silent, what},
+    settings::differences,
 };
 
 /// Maximum delay between the requests to the first and the last node, in milliseconds.
 const QUERY_SPREAD_MS: u64 = 1_000;
 
-/// Result of the diagnosis.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Diagnosis {
-    pub(crate) stalled: bool,
-    pub(crate) cause: Cause,
-    /// Highest height that is certified.
-    pub(crate) height: u64,
-    /// Round being decided.
-    pub(crate) round: u32,
-    /// Validators that do not take part, by id.
-    pub(crate) missing: BTreeMap<u32, String>,
-    /// One-line explanation.
-    pub(crate) reason: String,
-    /// The problems that the nodes report about themselves.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) problems: Vec<String>,
-    /// The settings in which the validators differ, although they must not.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) differences: Vec<String>,
-}
-
-impl Diagnosis {
-    /// A stall without any known block or validator set.
-    fn before_blocks(cause: Cause, reason: String) -> Self {
-        let (missing, problems, differences) = (BTreeMap::new(), Vec::new(), Vec::new());
-        Self { stalled: true, cause, height: 0, round: 0, missing, reason, problems, differences }
-    }
-
-    /// Returns the reason, followed by one line for each problem and each setting that differs.
-    pub(crate) fn lines(&self) -> String {
-        let mut text = format!("{}\n", self.reason);
-        for problem in &self.problems {
-            let _ = writeln!(text, "{problem}");
-        }
-        for difference in &self.differences {
-            let _ = writeln!(text, "settings differ: {difference}");
-        }
-        text
-    }
-}
-
-/// Queries the nodes and diagnoses the chain. If no node responds, the contract still shows
-/// whether the chain is waiting for its launch.
-///
-/// # Errors
-/// Neither flags nor configuration identify any node.
-pub(crate) async fn examine(
-    nodes: &NodeArgs,
-    chain: &ChainArgs,
-    patience_ms: u64,
-) -> Result<(Vec<Asked>, Diagnosis)> {
-    let asked = nodes.ask(chain).await;
-    let is_silent = !asked.iter().flatten().any(|asked| asked.answer.is_ok());
-    if is_silent
-        && !nodes.are_named()
-        && let Ok(Some(progress)) = launch::read_progress(chain).await
-    {
-        return Ok((asked.unwrap_or_default(), launch::not_launched(progress)));
-    }
-    let asked = asked?;
-    let diagnosis = diagnose(&asked, patience_ms);
-    Ok((asked, diagnosis))
-}
-
-/// Diagnoses the chain from simultaneous status responses. A block may be `patience_ms` late before
+/// Diagnoses the chain from simultaneous status responses. A block may be `tolerance_ms` late before
 /// the chain counts as stalled.
-pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
+pub fn diagnose(nodes: &[Asked], tolerance_ms: u64) -> Diagnosis {
     let answers: Vec<&NodeStatus> =
         nodes.iter().filter_map(|asked| asked.answer.as_ref().ok()).collect();
     // On a tie the first node wins, because the configured node also shows its private facts.
@@ -115,7 +53,7 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     if let Some(progress) =
         best.l1.as_ref().filter(|l1| l1.up && latest == 0).and_then(|l1| l1.launch)
     {
-        return Diagnosis { differences, ..launch::not_launched(progress) };
+        return Diagnosis { differences, ..not_launched(progress) };
     }
     let due = if best.queue.pending > 0 {
         best.chain.block_time_ms
@@ -124,7 +62,7 @@ pub(crate) fn diagnose(nodes: &[Asked], patience_ms: u64) -> Diagnosis {
     };
     let age = answers.iter().map(|node| node.block_age_ms()).min().unwrap_or(0);
     let ahead = clocks::block_ahead(&answers);
-    let stalled = age > due.saturating_add(patience_ms)
+    let stalled = age > due.saturating_add(tolerance_ms)
         || ahead.is_some()
         || best.consensus.phase == Phase::WaitingForSet;
     // On a healthy chain the fastest node is sometimes a block ahead, and some nodes are queried

@@ -32,7 +32,7 @@ mod tests {
     use serde_json::{Value, json};
 
     use crate::{
-        diagnosis::{Cause, diagnose},
+        diagnosis::{cause::Cause, diagnose},
         nodes::test_support::{asked, signer},
     };
 

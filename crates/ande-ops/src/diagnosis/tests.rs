@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::nodes::test_support::problem;
 
-const PATIENCE: u64 = 10_000;
+const TOLERANCE_MS: u64 = 10_000;
 
 fn signer(id: u8) -> Address {
     Address::repeat_byte(id)
@@ -70,7 +70,7 @@ fn nodes(change: impl Fn(u8, &mut Value)) -> Vec<Asked> {
 
 #[track_caller]
 fn expect(nodes: &[Asked], cause: Cause, words: &[&str]) {
-    let diagnosis = diagnose(nodes, PATIENCE);
+    let diagnosis = diagnose(nodes, TOLERANCE_MS);
     assert_eq!(diagnosis.cause, cause, "{}", diagnosis.reason);
     assert_eq!(diagnosis.stalled, !matches!(cause, Cause::NotStalled | Cause::Paused));
     for word in words {
@@ -112,7 +112,7 @@ fn two_of_four_are_down() {
             "propose timeout of 6.0 s, 1.5 s elapsed, waiting for validator 2 (node-2)",
         ],
     );
-    assert_eq!(diagnose(&all, PATIENCE).missing.keys().copied().collect::<Vec<_>>(), [2, 3]);
+    assert_eq!(diagnose(&all, TOLERANCE_MS).missing.keys().copied().collect::<Vec<_>>(), [2, 3]);
 }
 
 #[test]
@@ -349,7 +349,7 @@ fn clocks_differ() {
 fn what_is_not_known_is_said() {
     let all = nodes(|_, node| node["problems"] = json!([problem("newer", "warning", "odd\n")]));
     expect(&all, Cause::Unknown, &["a quorum responds"]);
-    assert_eq!(diagnose(&all, PATIENCE).problems[0], "node-1 warns: odd\u{fffd} (act)");
+    assert_eq!(diagnose(&all, TOLERANCE_MS).problems[0], "node-1 warns: odd\u{fffd} (act)");
 }
 
 #[test]
@@ -365,7 +365,9 @@ fn a_node_that_rejects_every_transaction_fails_although_blocks_come() {
     expect(&rejecting(1), Cause::TransactionsRejected, &["node-1 reports: no batch"]);
     // Another operator's node is named, but cannot make the command fail.
     expect(&rejecting(3), Cause::NotStalled, &[]);
-    assert!(diagnose(&rejecting(3), PATIENCE).lines().contains("node-3 is not ready: no batch"));
+    assert!(
+        diagnose(&rejecting(3), TOLERANCE_MS).lines().contains("node-3 is not ready: no batch")
+    );
 }
 
 #[test]
@@ -381,7 +383,7 @@ fn a_follower_blames_no_validator_and_says_when_it_lacks_the_head() {
         validator.as_object_mut().unwrap().remove("connected");
     }
     follower["blocks"][0]["timestamp_ms"] = json!(1_059_000);
-    assert!(diagnose(&[answered(follower.clone())], PATIENCE).missing.is_empty());
+    assert!(diagnose(&[answered(follower.clone())], TOLERANCE_MS).missing.is_empty());
     follower["problems"] = json!([problem("head", "down", "no source")]);
     for block_time in [1_059_000, 1_000_000] {
         follower["blocks"][0]["timestamp_ms"] = json!(block_time);
@@ -420,7 +422,7 @@ fn a_block_behind_is_not_behind() {
             document["consensus"]["height"] = json!(if id == 1 { height } else { 101 });
         })
     };
-    assert_eq!(diagnose(&at(100), PATIENCE).missing.len(), 0);
+    assert_eq!(diagnose(&at(100), TOLERANCE_MS).missing.len(), 0);
     expect(&at(99), Cause::NotStalled, &["validator 1 (node-1) is behind at height 99"]);
 }
 
@@ -430,7 +432,7 @@ fn a_document_of_anything_is_diagnosed() {
         let answer = serde_json::from_value(document).unwrap();
         let asked =
             Asked { url: "http://a/".into(), answer: Ok(answer), document: None, client: None };
-        let _ = diagnose(&[asked], PATIENCE);
+        let _ = diagnose(&[asked], TOLERANCE_MS);
     }
 }
 

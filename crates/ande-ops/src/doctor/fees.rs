@@ -1,11 +1,12 @@
 //! Checks that scheduled fees can take effect.
 
+use ande_client::provider::local_url;
 use ande_config::{Genesis, NodeConfig};
 use ande_fees::FUND;
 use serde_json::json;
 
 use super::finding::Findings;
-use crate::{config_file::local_url, nodes::call_node};
+use crate::nodes::call_node;
 
 /// Warns if fees are scheduled and the running node's state lacks the fund's code (rule F13).
 pub(super) async fn fund(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {

@@ -2,10 +2,10 @@
 
 use serde::Serialize;
 
-/// How bad it is.
+/// The severity of a finding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Severity {
+pub enum Severity {
     /// The node does not work with it.
     Fault,
     /// The node works, but an operator should check the finding.
@@ -14,19 +14,22 @@ pub(super) enum Severity {
     Note,
 }
 
-/// One thing, and what to do about it.
+/// The result of a check, with its remedy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Finding {
+pub struct Finding {
     /// Name of the check.
-    pub(super) check: &'static str,
-    pub(super) severity: Severity,
-    pub(super) what: String,
-    pub(super) remedy: String,
+    pub check: &'static str,
+    /// Whether the node works despite the finding.
+    pub severity: Severity,
+    /// The problem, without API keys.
+    pub what: String,
+    /// The action that the operator should take.
+    pub remedy: String,
 }
 
-/// Everything that was found.
+/// The findings of all checks.
 #[derive(Debug, Default)]
-pub(super) struct Findings(pub(super) Vec<Finding>);
+pub struct Findings(pub Vec<Finding>);
 
 impl Findings {
     pub(super) fn fault(
@@ -62,7 +65,8 @@ impl Findings {
         self.0.iter().any(|finding| finding.what.contains(&text))
     }
 
-    pub(super) fn has_fault(&self) -> bool {
+    /// Returns whether a finding keeps the node from working.
+    pub fn has_fault(&self) -> bool {
         self.0.iter().any(|finding| finding.severity == Severity::Fault)
     }
 }

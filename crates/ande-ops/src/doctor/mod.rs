@@ -1,5 +1,5 @@
-//! `ande doctor`: checks a node's configuration, keys, ports, contracts, bridge, clock, disk and data,
-//! and reports why the node is not ready or failed.
+//! Checks a node's configuration, keys, ports, contracts, bridge, clock, disk and data, and reports
+//! why the node is not ready or failed.
 
 mod bridge;
 mod chain;
@@ -19,50 +19,30 @@ mod signer;
 
 use std::{path::Path, time::Duration};
 
+use alloy::primitives::U256;
 use ande_config::{ConfigError, NodeConfig, Overrides};
 use ande_membership::MembershipError;
-use clap::Args;
-use eyre::Result;
-use humantime::parse_duration;
-use serde_json::json;
 
-use self::{
-    finding::{Findings, Severity, whole},
-    members::members,
-};
-use crate::{
-    config_file::{ConfigFile, present_with_members},
-    nodes::direct_client,
-    output::{BadNews, Output},
-};
+pub use self::finding::{Findings, Severity};
+use self::{finding::whole, members::members};
+use crate::{config::present_with_members, nodes::direct_client};
 
-#[derive(Debug, Args)]
-#[command(
-    after_help = "All checks are read-only and safe to run beside a running node. Exits with code \
-    3 if it finds a fault, and with 0 otherwise, also after warnings. A running node that is not \
-    ready is a fault, and so is a failed last run.\n\n\
-    Examples:\n  \
-    ande doctor --config node.toml\n  \
-    ande doctor --config node.toml --json"
-)]
-pub(crate) struct DoctorArgs {
-    #[command(flatten)]
-    file: ConfigFile,
-    /// Minimum free disk space for the data directory, in MiB
-    #[arg(long, value_name = "MIB", default_value_t = 2_048)]
-    min_free: u64,
-    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin
-    #[arg(long, value_name = "MILLI", default_value_t = 50)]
-    min_balance: u64,
-    /// Timeout for each request
-    #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
-    timeout: Duration,
+/// The limits of the checks.
+#[derive(Debug)]
+pub struct Doctor {
+    /// Minimum free disk space for the data directory, in MiB.
+    pub min_free: u64,
+    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin.
+    pub min_balance: u64,
+    /// Timeout for each request.
+    pub timeout: Duration,
 }
 
-impl DoctorArgs {
-    pub(crate) async fn run(self, output: Output) -> Result<()> {
+impl Doctor {
+    /// Checks the node with this configuration file. The most severe findings come first.
+    pub async fn run(&self, file: &Path) -> Findings {
         let mut findings = Findings::default();
-        if let Some(config) = load(&self.file.path, &mut findings) {
+        if let Some(config) = load(file, &mut findings) {
             if let Err(
                 error @ (MembershipError::Fallback(_)
                 | MembershipError::NoFallback(_)
@@ -79,9 +59,7 @@ impl DoctorArgs {
             self.examine(&config, &mut findings).await;
         }
         findings.0.sort_by_key(|finding| finding.severity);
-        let answer = json!({ "healthy": !findings.has_fault(), "findings": findings.0 });
-        output.show(&answer, |_| text(&findings))?;
-        if findings.has_fault() { Err(BadNews.into()) } else { Ok(()) }
+        findings
     }
 
     async fn examine(&self, config: &NodeConfig, findings: &mut Findings) {
@@ -122,8 +100,7 @@ impl DoctorArgs {
             self.compare_settings(config, &keys, findings).await;
             return members(&direct, config, &keys, findings).await;
         }
-        let balance = alloy::primitives::U256::from(self.min_balance)
-            * alloy::primitives::U256::from(10u64).pow(alloy::primitives::U256::from(15u64));
+        let balance = U256::from(self.min_balance) * U256::from(10u64).pow(U256::from(15u64));
         if let Some(genesis) = genesis
             && chain::settlement(&client_for(&config.l1.rpc_urls), config, genesis, findings).await
         {
@@ -181,23 +158,4 @@ fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
         }
     }
     None
-}
-
-fn text(findings: &Findings) -> String {
-    if findings.0.is_empty() {
-        return "no problems found\n".to_owned();
-    }
-    let mut text = String::new();
-    for finding in &findings.0 {
-        let word = match finding.severity {
-            Severity::Fault => "fault",
-            Severity::Warning => "warning",
-            Severity::Note => "note",
-        };
-        text.push_str(&format!(
-            "{word} [{}] {}\n    {}\n",
-            finding.check, finding.what, finding.remedy
-        ));
-    }
-    text
 }

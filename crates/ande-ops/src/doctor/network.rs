@@ -2,6 +2,7 @@
 
 use std::{collections::BTreeMap, io::ErrorKind, net::IpAddr};
 
+use ande_client::provider::local_url;
 use ande_config::NodeConfig;
 use tokio::net::{TcpListener, lookup_host};
 use url::Url;
@@ -10,10 +11,7 @@ use super::{
     files::Identities,
     finding::{Findings, whole},
 };
-use crate::{
-    config_file::local_url,
-    nodes::{NodeStatus, ask_one},
-};
+use crate::nodes::{NodeStatus, ask_one};
 
 /// Returns the status of this node if it is running: its ops listener responds with the configured
 /// key, or with no key for a follower.

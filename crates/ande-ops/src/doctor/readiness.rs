@@ -20,8 +20,11 @@ pub(super) fn readiness(status: &NodeStatus, findings: &mut Findings) {
 mod tests {
     use serde_json::{Value, json};
 
-    use super::{super::finding::Severity, *};
-    use crate::nodes::test_support::{problem, status};
+    use super::*;
+    use crate::{
+        doctor::finding::Severity,
+        nodes::test_support::{problem, status},
+    };
 
     fn found(change: Value) -> Vec<(Severity, String)> {
         let mut findings = Findings::default();

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use alloy::primitives::Address;
-use ande_client::provider::provider;
+use ande_client::{deployment::Deployment, provider::provider};
 use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
 use eyre::Result;
 
 use super::finding::Findings;
 use crate::{
-    deployment::Deployment,
     diagnosis::differences,
     nodes::{Asked, NodeStatus, ask_all, ask_registered, direct_client},
 };

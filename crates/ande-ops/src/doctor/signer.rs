@@ -4,7 +4,7 @@ use ande_client::text::printable;
 use ande_config::{NodeConfig, ValidatorSource};
 
 use super::finding::Findings;
-use crate::commands::signer::{holdings::Holdings, status_of};
+use crate::signer::{Holdings, status_of};
 
 /// Asks the signer whether it can sign for this node, and looks for a copy of its key.
 pub(super) async fn check(config: &NodeConfig, findings: &mut Findings) {

@@ -1,5 +1,7 @@
 //! The fields of a node's status document that commands read.
 
+#![allow(missing_docs, reason = "the fields are the documented keys of `ande_status`")]
+
 use std::collections::BTreeMap;
 
 use alloy::primitives::{Address, B256};
@@ -13,53 +15,53 @@ use serde::Deserialize;
 /// posting account, the remote signer and the causes of errors.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct NodeStatus {
-    pub(crate) time_ms: u64,
-    pub(crate) uptime_ms: u64,
-    pub(crate) ready: bool,
-    pub(crate) draining: bool,
+pub struct NodeStatus {
+    pub time_ms: u64,
+    pub uptime_ms: u64,
+    pub ready: bool,
+    pub draining: bool,
     /// The results of the node's own health checks, the most severe first.
-    pub(crate) problems: Vec<Problem>,
-    pub(crate) node: NodeName,
-    pub(crate) fault_tolerance: Option<u64>,
-    pub(crate) chain: Chain,
+    pub problems: Vec<Problem>,
+    pub node: NodeName,
+    pub fault_tolerance: Option<u64>,
+    pub chain: Chain,
     /// The settings that all validators must share, by configuration key.
-    pub(crate) settings: BTreeMap<String, serde_json::Value>,
-    pub(crate) forks: ForkOutlook,
-    pub(crate) consensus: Consensus,
-    pub(crate) validators: Option<Vec<Validator>>,
+    pub settings: BTreeMap<String, serde_json::Value>,
+    pub forks: ForkOutlook,
+    pub consensus: Consensus,
+    pub validators: Option<Vec<Validator>>,
     /// The other registered or configured nodes.
-    pub(crate) peers: Vec<Validator>,
-    pub(crate) blocks: Vec<Block>,
-    pub(crate) queue: Queue,
-    pub(crate) posting: Option<Posting>,
-    pub(crate) poster: Option<Poster>,
-    pub(crate) forced: Option<Forced>,
+    pub peers: Vec<Validator>,
+    pub blocks: Vec<Block>,
+    pub queue: Queue,
+    pub posting: Option<Posting>,
+    pub poster: Option<Poster>,
+    pub forced: Option<Forced>,
     /// None where the chain is not settled.
-    pub(crate) l1: Option<Settlement>,
-    pub(crate) remote_signer: Option<RemoteSigner>,
+    pub l1: Option<Settlement>,
+    pub remote_signer: Option<RemoteSigner>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct NodeName {
-    pub(crate) name: String,
-    pub(crate) node_id: Option<NodeId>,
-    pub(crate) signer: Option<Address>,
+pub struct NodeName {
+    pub name: String,
+    pub node_id: Option<NodeId>,
+    pub signer: Option<Address>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Chain {
-    pub(crate) l2_chain_id: u64,
-    pub(crate) genesis_hash: B256,
-    pub(crate) block_time_ms: u64,
-    pub(crate) heartbeat_ms: u64,
-    pub(crate) latest: u64,
-    pub(crate) since_block_ms: Option<u64>,
-    pub(crate) safe: u64,
-    pub(crate) finalized: u64,
-    pub(crate) lag_blocks: u64,
+pub struct Chain {
+    pub l2_chain_id: u64,
+    pub genesis_hash: B256,
+    pub block_time_ms: u64,
+    pub heartbeat_ms: u64,
+    pub latest: u64,
+    pub since_block_ms: Option<u64>,
+    pub safe: u64,
+    pub finalized: u64,
+    pub lag_blocks: u64,
 }
 
 impl Chain {
@@ -72,7 +74,7 @@ impl Chain {
 /// Phase of the engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum Phase {
+pub enum Phase {
     #[default]
     Starting,
     WaitingForSet,
@@ -85,106 +87,106 @@ pub(crate) enum Phase {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Consensus {
-    pub(crate) phase: Phase,
-    pub(crate) height: u64,
-    pub(crate) round: u32,
-    pub(crate) round_ms: Option<u64>,
-    pub(crate) proposer_wait_ms: u64,
-    pub(crate) proposal: bool,
-    pub(crate) epoch: u64,
-    pub(crate) window: Option<u64>,
-    pub(crate) skip: u64,
-    pub(crate) proposer: Option<Address>,
-    pub(crate) quorum: Option<QuorumFraction>,
-    pub(crate) total_weight: Option<u64>,
-    pub(crate) rotation: Option<Rotation>,
-    pub(crate) peers: u64,
+pub struct Consensus {
+    pub phase: Phase,
+    pub height: u64,
+    pub round: u32,
+    pub round_ms: Option<u64>,
+    pub proposer_wait_ms: u64,
+    pub proposal: bool,
+    pub epoch: u64,
+    pub window: Option<u64>,
+    pub skip: u64,
+    pub proposer: Option<Address>,
+    pub quorum: Option<QuorumFraction>,
+    pub total_weight: Option<u64>,
+    pub rotation: Option<Rotation>,
+    pub peers: u64,
 }
 
 /// The distance to the next scheduled proposer.
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Rotation {
-    pub(crate) blocks: u64,
-    pub(crate) millis: u64,
+pub struct Rotation {
+    pub blocks: u64,
+    pub millis: u64,
 }
 
 /// A member of the validator set.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Validator {
-    pub(crate) id: u32,
-    pub(crate) signer: Address,
-    pub(crate) weight: u64,
-    pub(crate) name: Option<String>,
-    pub(crate) endpoint: Option<String>,
+pub struct Validator {
+    pub id: u32,
+    pub signer: Address,
+    pub weight: u64,
+    pub name: Option<String>,
+    pub endpoint: Option<String>,
     /// None if the responding node only follows the chain.
-    pub(crate) connected: Option<bool>,
+    pub connected: Option<bool>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Block {
-    pub(crate) timestamp_ms: u64,
+pub struct Block {
+    pub timestamp_ms: u64,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Queue {
-    pub(crate) pending: u64,
-    pub(crate) depth: u64,
+pub struct Queue {
+    pub pending: u64,
+    pub depth: u64,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Posting {
-    pub(crate) pending: u64,
-    pub(crate) posted: u64,
-    pub(crate) confirmed: u64,
+pub struct Posting {
+    pub pending: u64,
+    pub posted: u64,
+    pub confirmed: u64,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Forced {
-    pub(crate) waiting: u64,
-    pub(crate) oldest_time: Option<u64>,
+pub struct Forced {
+    pub waiting: u64,
+    pub oldest_time: Option<u64>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct Settlement {
-    pub(crate) up: bool,
-    pub(crate) age_ms: Option<u64>,
-    pub(crate) error: Option<String>,
-    pub(crate) latest: u64,
+pub struct Settlement {
+    pub up: bool,
+    pub age_ms: Option<u64>,
+    pub error: Option<String>,
+    pub latest: u64,
     #[serde(rename = "final")]
-    pub(crate) final_block: u64,
-    pub(crate) chain_id: u64,
-    pub(crate) consensus: Address,
-    pub(crate) coordinator: Address,
-    pub(crate) era: u32,
-    pub(crate) launched: bool,
+    pub final_block: u64,
+    pub chain_id: u64,
+    pub consensus: Address,
+    pub coordinator: Address,
+    pub era: u32,
+    pub launched: bool,
     /// Set until the chain launches.
-    pub(crate) launch: Option<LaunchProgress>,
-    pub(crate) last_frozen_epoch: Option<u64>,
-    pub(crate) tip: Option<Tip>,
+    pub launch: Option<LaunchProgress>,
+    pub last_frozen_epoch: Option<u64>,
+    pub tip: Option<Tip>,
 }
 
 /// The last accepted batch.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
-pub(crate) struct Tip {
-    pub(crate) index: u64,
-    pub(crate) end_height: u64,
-    pub(crate) accepted_at: u64,
+pub struct Tip {
+    pub index: u64,
+    pub end_height: u64,
+    pub accepted_at: u64,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-pub(crate) struct RemoteSigner {
-    pub(crate) role: String,
-    pub(crate) error: Option<String>,
+pub struct RemoteSigner {
+    pub role: String,
+    pub error: Option<String>,
 }
 
 impl NodeStatus {
@@ -199,7 +201,7 @@ impl NodeStatus {
 
     /// Age of the latest block by the node's own clock, or since it came if its timestamp is older;
     /// time since the node's start before the first one.
-    pub(crate) fn block_age_ms(&self) -> u64 {
+    pub fn block_age_ms(&self) -> u64 {
         let age = match self.blocks.first() {
             Some(block) => self.time_ms.saturating_sub(block.timestamp_ms),
             None => self.uptime_ms,
@@ -229,7 +231,7 @@ impl NodeStatus {
         self.chain.latest.saturating_add(self.chain.lag_blocks)
     }
 
-    pub(crate) fn validators(&self) -> &[Validator] {
+    pub fn validators(&self) -> &[Validator] {
         self.validators.as_deref().unwrap_or_default()
     }
 }

@@ -7,14 +7,14 @@ use eyre::{Result, bail};
 use futures::future::join_all;
 use serde_json::json;
 
-use super::{Asked, call_node};
+use super::ask::{Asked, call_node};
 
 /// Returns the figures of the first node that responds. Each validator's tips and posting account
 /// come from that validator's own node.
 ///
 /// # Errors
 /// No node returns its fees.
-pub(crate) async fn ask_fees(nodes: &[Asked]) -> Result<Fees> {
+pub async fn ask_fees(nodes: &[Asked]) -> Result<Fees> {
     let responses = join_all(nodes.iter().map(ask)).await;
     if let Some(fees) = merge(responses.iter().flatten()) {
         return Ok(fees);

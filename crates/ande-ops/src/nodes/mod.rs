@@ -1,16 +1,23 @@
-//! Nodes, and what they say of themselves.
+//! Finds the nodes of a chain, reads their status, and sends them admin requests.
 
 mod ask;
+mod discovery;
 mod document;
 mod fees;
-mod fitness;
 mod ops;
 mod registered;
 #[cfg(test)]
 pub(crate) mod test_support;
 
-pub(crate) use ask::{Asked, NodeArgs, ask_all, ask_one, ask_registered, call_node, direct_client};
-pub(crate) use document::{NodeStatus, Phase, Settlement, Validator};
-pub(crate) use fees::ask_fees;
-pub(crate) use fitness::{Fitness, Role, ask_peers, patiently};
-pub(crate) use ops::{OpsArgs, OpsEndpoint};
+pub use self::{
+    ask::{Asked, ask_one, direct_client},
+    discovery::{add_other_validators, ask_configured, ask_named, ask_registered, keep_one_chain},
+    document::{NodeStatus, Phase, Settlement},
+    fees::ask_fees,
+    ops::OpsEndpoint,
+};
+pub(crate) use self::{
+    ask::{ask_all, call_node},
+    discovery::ask_peers,
+    document::Validator,
+};

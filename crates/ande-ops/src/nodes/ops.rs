@@ -3,76 +3,52 @@
 use std::{path::PathBuf, time::Duration};
 
 use ande_client::{
+    provider::local_url,
     rpc::{Rpc, RpcError},
     text::plain,
 };
-use ande_config::{NodeConfig, Overrides};
-use clap::Args;
+use ande_config::NodeConfig;
 use eyre::{Context as _, Result, bail};
 use reqwest::Client;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::Url;
 
-use super::direct_client;
-use crate::config_file::{ConfigFile, local_url};
+use super::ask::direct_client;
 
 /// Timeout for one request.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// JSON-RPC error code for an unknown method.
-const NO_METHOD: i64 = -32601;
+const METHOD_NOT_FOUND: i64 = -32601;
 
 /// The variable that names the file with the admin token. It overrides `ops.admin_token_file`.
 const TOKEN_VARIABLE: &str = "ANDE_ADMIN_TOKEN_FILE";
 
-/// Selects the node that receives an admin request.
-#[derive(Debug, Args)]
-#[command(mut_arg("path", |config| config.required(false)))]
-pub(crate) struct OpsArgs {
-    /// Ops endpoint of the node; ANDE_ADMIN_TOKEN_FILE names the file with its admin token [default: ops.listen of the configuration]
-    #[allow(clippy::doc_markdown, reason = "help text")]
-    #[arg(long, value_name = "URL", required_unless_present = "path")]
-    node: Option<Url>,
-    #[command(flatten)]
-    file: Option<ConfigFile>,
-}
-
 /// The ops endpoint of a node.
 #[derive(Debug)]
-pub(crate) struct OpsEndpoint {
-    pub(crate) url: Url,
+pub struct OpsEndpoint {
+    /// The URL of the ops listener.
+    pub url: Url,
     pub(crate) http: Client,
     /// The admin token file of the node's configuration.
     token_file: Option<PathBuf>,
 }
 
-impl OpsArgs {
-    pub(crate) fn endpoint(&self) -> Result<OpsEndpoint> {
-        match (&self.node, &self.file) {
-            (Some(url), _) => OpsEndpoint::named(url.clone()),
-            (None, Some(file)) => {
-                OpsEndpoint::of(&ande_config::load(&file.path, &Overrides::default())?)
-            }
-            (None, None) => bail!("no node given: pass --node or --config"),
-        }
-    }
-}
-
 impl OpsEndpoint {
     /// Creates the endpoint of a node given by URL.
-    pub(crate) fn named(url: Url) -> Result<Self> {
+    pub fn named(url: Url) -> Result<Self> {
         let http = ande_http_client::within([&url], REQUEST_TIMEOUT).build()?;
         Ok(Self { url, http, token_file: None })
     }
 
     /// Creates the endpoint of the local node, ignoring proxy variables.
-    pub(crate) fn configured(url: Url) -> Result<Self> {
+    fn configured(url: Url) -> Result<Self> {
         Ok(Self { url, http: direct_client(REQUEST_TIMEOUT)?, token_file: None })
     }
 
     /// Creates the endpoint of the node that has this configuration, with its admin token.
-    pub(crate) fn of(config: &NodeConfig) -> Result<Self> {
+    pub fn from_config(config: &NodeConfig) -> Result<Self> {
         let endpoint = Self::configured(local_url(config.ops_listen).parse()?)?;
         // The node generates this file when it starts. An unreadable file must still be reported.
         let own = Some(config.own_admin_token_file());
@@ -92,11 +68,11 @@ impl OpsEndpoint {
     }
 
     /// Calls an `admin_*` method.
-    pub(crate) async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
+    pub async fn call<T: DeserializeOwned>(&self, method: &str, params: Value) -> Result<T> {
         let url = &self.url;
         match self.rpc()?.call(method, params).await {
             Ok(answer) => Ok(answer),
-            Err(RpcError::Server { code: NO_METHOD, .. }) => {
+            Err(RpcError::Server { code: METHOD_NOT_FOUND, .. }) => {
                 bail!("{url} does not serve {method}; is it the ops endpoint?")
             }
             Err(RpcError::Server { message, .. }) if message.starts_with("unauthorized") => bail!(

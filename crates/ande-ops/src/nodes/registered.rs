@@ -10,7 +10,10 @@ use futures::future::join_all;
 use reqwest::redirect::Policy;
 use url::Url;
 
-use super::{Asked, ask::ask_all, document::Validator};
+use super::{
+    ask::{Asked, ask_all},
+    document::Validator,
+};
 
 /// Registered endpoints, and what shows whether the chain runs on a private network.
 pub(super) struct Registered {
@@ -27,7 +30,7 @@ impl Registered {
         Self { wanted, own: None, stakes }
     }
 
-    /// The validators that the first answer names, and that have not answered themselves.
+    /// The validators that the first response names, and that have not responded themselves.
     pub(super) fn beside(asked: &[Asked]) -> Self {
         let answers = || asked.iter().filter_map(|asked| asked.answer.as_ref().ok());
         let validators = || answers().take(1).flat_map(|node| node.validators());
@@ -43,7 +46,8 @@ impl Registered {
         }
     }
 
-    /// Asks those that the [`EndpointPolicy`] allows; the others get the reason as their answer.
+    /// Queries the endpoints that the [`EndpointPolicy`] allows. The others get the reason as their
+    /// error.
     ///
     /// # Errors
     /// The HTTP client cannot be set up.

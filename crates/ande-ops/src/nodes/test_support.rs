@@ -3,7 +3,7 @@
 use alloy::primitives::{Address, B256};
 use serde_json::{Value, json};
 
-use super::{Asked, NodeStatus};
+use super::{ask::Asked, document::NodeStatus};
 
 pub(crate) fn signer(id: u8) -> Address {
     Address::repeat_byte(id)

@@ -9,14 +9,12 @@ use alloy::{
     providers::{DynProvider, Provider as _, ProviderBuilder},
     rpc::types::TransactionRequest,
 };
-use ande_client::{amount::format_tokens, provider::provider, text::note};
+use ande_client::{amount::format_tokens, deployment::signer, provider::provider, text::note};
 use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
 use ande_l1::L1Client;
 use ande_primitives::ValidatorKey;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-
-use crate::deployment::signer;
 
 /// An L1 balance up to 0.01 ether counts as gas money for leaving jail.
 const GAS_MONEY: U256 = U256::from_limbs([10_000_000_000_000_000, 0, 0, 0]);

@@ -1,11 +1,11 @@
-//! `ande signer move`.
+//! Moves a validator key from its node into a remote signer.
 //!
 //! The order of the steps keeps the key from signing in two places, wherever the command is
 //! interrupted. The configuration changes first, so the node never opens its key again. The records
 //! are read under the file's lock, which shows that the old process has stopped. The key is deleted
 //! before its records, so it never lies there without them.
 
-use std::{net::SocketAddr, time::Instant};
+use std::{path::PathBuf, time::Instant};
 
 use alloy::{
     primitives::{Address, B256},
@@ -14,55 +14,70 @@ use alloy::{
 use ande_client::{
     send::quoted,
     text::{note, printable},
+    voting_key,
 };
 use ande_config::{NodeConfig, Overrides, ValidatorSource};
 use ande_keys::{read_configured_key, read_node_key};
+use ande_membership::present;
 use ande_primitives::{NodeId, ValidatorKey};
 use ande_signing::{Call, Endpoint, KeyBundle, Response, SecretKey, Session, SignerConfig, Status};
 use ande_slashing_protection::GuardError;
-use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
-use serde_json::json;
+use serde::Serialize;
 
 use super::{
     holdings::{Holdings, l1, move_ether, tip_recipient},
     records::{Records, delete},
-    restart::{POLL_INTERVAL, RESTART_TIMEOUT, RestartArgs},
+    restart::{POLL_INTERVAL, RESTART_TIMEOUT, RunningNode},
     section::Edit,
 };
-use crate::{config_file::ConfigFile, output::Output, voting_key};
 
-#[derive(Debug, Args)]
-pub(crate) struct MoveArgs {
-    #[command(flatten)]
-    file: ConfigFile,
-    /// Address on which the node will wait for the signer to dial it
-    #[arg(long, value_name = "IP:PORT", required_unless_present = "address")]
-    listen: Option<SocketAddr>,
-    /// Address of a signer that listens
-    #[arg(long, value_name = "HOST:PORT", conflicts_with = "listen")]
-    address: Option<String>,
-    /// The signer's ID, as `ande-signer init` printed it
-    #[arg(long, value_name = "ID", required_unless_present = "dry_run")]
-    id: Option<B256>,
-    /// Send the validator key's ether on L1 to the posting key
-    #[arg(long)]
-    move_ether: bool,
-    /// Move the key although it has stake, ether or tips, or the posting key has no ether; keep a
-    /// backup of the key
-    #[arg(long)]
-    force: bool,
-    /// Only run the checks; without --id, print the command that creates the signer
-    #[arg(long)]
-    dry_run: bool,
-    #[command(flatten)]
-    restart: RestartArgs,
+/// The options of a move into a signer.
+#[derive(Debug)]
+pub struct MoveIn {
+    /// The node's configuration file.
+    pub file: PathBuf,
+    /// How the node and the signer connect.
+    pub endpoint: Endpoint,
+    /// The signer's ID. A dry run without an ID does not check the signer.
+    pub id: Option<B256>,
+    /// Send the key's ether on L1 to the posting key.
+    pub move_ether: bool,
+    /// Move the key although funds depend on it.
+    pub force: bool,
+    /// Only run the checks.
+    pub dry_run: bool,
+    /// The command that restarts the node, unless the node replaces its own process.
+    pub restart_with: Option<String>,
 }
 
-impl MoveArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        let configured = ande_config::load(&self.file.path, &Overrides::default())?;
-        let now = self.file.node().await?;
+/// Result of a move into a signer.
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+pub enum Moved {
+    /// A dry run has passed the checks.
+    Ready {
+        /// The key's address.
+        validator: Address,
+        /// The command that creates the signer.
+        init: String,
+    },
+    /// The signer holds the key.
+    Done {
+        /// The key's address.
+        validator: Address,
+        /// The signer's ID.
+        signer: NodeId,
+        /// The node's former key file.
+        deleted: PathBuf,
+    },
+}
+
+impl MoveIn {
+    /// Moves the key, and restarts a running node. An interrupted move can be repeated.
+    pub async fn run(&self) -> Result<Moved> {
+        let configured = ande_config::load(&self.file, &Overrides::default())?;
+        let now = present(configured.clone()).await?;
         let key_file = match &now.keys.validator {
             Some(ValidatorSource::File(file)) => file,
             Some(ValidatorSource::Signer { former_file: Some(file), .. }) if file.file.exists() => {
@@ -73,16 +88,11 @@ impl MoveArgs {
         };
         let key = read_configured_key(key_file)?;
         let (validator, id) = (key.address(), NodeId(self.id.unwrap_or_default()));
-        let dial = || Endpoint::Dial(self.address.clone().unwrap_or_default());
-        let signer = SignerConfig {
-            validator,
-            id,
-            endpoint: self.listen.map_or_else(dial, Endpoint::Listen),
-        };
-        let edit = Edit::new(&self.file.path, Some(&signer))?;
+        let signer = SignerConfig { validator, id, endpoint: self.endpoint.clone() };
+        let edit = Edit::new(&self.file, Some(&signer))?;
         let sweep_to = self.check_funds(&now, validator).await?;
 
-        let node = self.restart.find(&now, validator).await?;
+        let node = RunningNode::find(self.restart_with.as_deref(), &now, validator).await?;
         let status = match &node {
             Some(node) => node.status().await,
             None => None,
@@ -96,13 +106,7 @@ impl MoveArgs {
         if self.dry_run {
             let payout = tip_recipient(&now, validator).await.ok().flatten();
             let init = init_command(&now, &signer.endpoint, payout)?;
-            let text = match self.id {
-                Some(_) => "the node and the signer are ready for the move\n".to_owned(),
-                None => format!(
-                    "the node is ready; create its signer, and check that too with --id:\n\n  {init}\n"
-                ),
-            };
-            return output.show(&json!({ "validator": validator, "init": init }), |_| text);
+            return Ok(Moved::Ready { validator, init });
         }
 
         let restarted = node.as_ref().filter(|_| has_key_open);
@@ -133,11 +137,7 @@ impl MoveArgs {
             }
             None => note("the node is not running: start it"),
         }
-        let moved = json!({ "validator": validator, "signer": id, "deleted": key_file.file });
-        let file = key_file.file.display();
-        output.show(&moved, |_| {
-            format!("the signer holds the key of {validator}; {file} is deleted\n")
-        })
+        Ok(Moved::Done { validator, signer: id, deleted: key_file.file.clone() })
     }
 
     /// Rejects a move that would strand money or stop the posting. Returns the posting key if it

@@ -5,7 +5,6 @@ use std::time::{Duration, Instant};
 use alloy::primitives::Address;
 use ande_client::text::{note, printable};
 use ande_config::NodeConfig;
-use clap::Args;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use serde::Deserialize;
 use serde_json::json;
@@ -22,14 +21,6 @@ const TURN_TIMEOUT: Duration = Duration::from_secs(300);
 pub(super) const RESTART_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
-#[derive(Debug, Args)]
-pub(super) struct RestartArgs {
-    /// Command that restarts the node, such as "systemctl restart ande-node" [default: the node
-    /// replaces its own process]
-    #[arg(long, value_name = "COMMAND")]
-    restart_with: Option<String>,
-}
-
 /// A node that responds on its ops endpoint.
 pub(super) struct RunningNode {
     ops: OpsEndpoint,
@@ -45,21 +36,22 @@ struct Turn {
     proposer: Address,
 }
 
-impl RestartArgs {
-    /// Finds the node of `validator`, and checks that this command can restart it.
+impl RunningNode {
+    /// Finds the node of `validator`, and checks that this command can restart it: with the
+    /// shell command `restart_with`, or else through the ops endpoint.
     pub(super) async fn find(
-        &self,
+        restart_with: Option<&str>,
         config: &NodeConfig,
         validator: Address,
-    ) -> Result<Option<RunningNode>> {
+    ) -> Result<Option<Self>> {
         let split = |line| shlex::split(line).filter(|words| !words.is_empty());
-        let command = self.restart_with.as_deref().map(split);
+        let command = restart_with.map(split);
         let command =
             command.map(|words| words.wrap_err("--restart-with is no command")).transpose()?;
         let time = RESTART_TIME + if command.is_some() { config.drain } else { Duration::ZERO };
         let restart_blocks = time.div_duration_f64(config.chain.block_time).ceil() as u64;
         let node =
-            RunningNode { ops: OpsEndpoint::of(config)?, validator, command, restart_blocks };
+            Self { ops: OpsEndpoint::from_config(config)?, validator, command, restart_blocks };
         if node.status().await.is_none() {
             return Ok(None);
         }
@@ -69,9 +61,7 @@ impl RestartArgs {
         }
         Ok(Some(node))
     }
-}
 
-impl RunningNode {
     pub(super) async fn status(&self) -> Option<NodeStatus> {
         let status = ask_one(&self.ops.http, self.ops.url.as_str()).await.ok();
         status.filter(|status| status.node.signer == Some(self.validator))

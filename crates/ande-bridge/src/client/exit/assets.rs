@@ -5,18 +5,15 @@ use alloy::{
     sol_types::SolValue as _,
 };
 use ande_client::amount::format_tokens;
-use ande_contracts::{AndeBridge, AndeTokenBridge, AndeTokenFactory};
+use ande_contracts::AndeTokenBridge;
 use eyre::Result;
 use serde::Serialize;
 
-use super::{
-    super::{l1_bridge::L1Bridge, token::Unit, withdrawal_status::Message},
-    report::{Progress, Report},
-};
+use crate::client::{l1_bridge::L1Bridge, token::Unit, withdrawal_status::Message};
 
 /// Ether or a token.
 #[derive(Clone, Debug, Serialize)]
-pub(super) struct Asset {
+pub struct Asset {
     /// The L1 token; `None` for ether.
     pub(super) token: Option<Address>,
     /// The L1 contract that holds the funds.
@@ -32,7 +29,7 @@ impl Asset {
         Self { token: None, source: bridge, gate: None, unit: None }
     }
 
-    async fn of_pair(l1: &L1Bridge, source: Address) -> Result<Self> {
+    pub(super) async fn read_pair(l1: &L1Bridge, source: Address) -> Result<Self> {
         let token = l1.read(source, &AndeTokenBridge::tokenCall {}).await?;
         let gate = l1.read(source, &AndeTokenBridge::tokenGateCall {}).await?;
         let unit = Unit::read(token, &l1.provider).await?;
@@ -44,52 +41,12 @@ impl Asset {
     }
 
     /// Formats an amount without rounding. Anyone can choose a symbol, so a token's address follows.
-    pub(super) fn format(&self, amount: U256) -> String {
+    pub fn format(&self, amount: U256) -> String {
         match &self.unit {
             Some(unit) => format!("{} ({})", unit.format(amount), self.name()),
             None => format!("{} ether", format_tokens(amount)),
         }
     }
-}
-
-/// Returns ether, the factory's pairs and the pairs of the `extra` token bridges. A pair that cannot
-/// be read becomes a problem of the report.
-pub(super) async fn find(
-    l1: &L1Bridge,
-    extra: &[Address],
-    skipped_tokens: &[Address],
-    report: &mut Report,
-) -> Vec<Asset> {
-    let mut sources = extra.to_vec();
-    let listed = add_factory_pairs(l1, &mut sources).await;
-    report.add("the factory's token pairs", listed.map(|()| None));
-    let (mut assets, mut progress) = (vec![Asset::ether(l1.address)], Progress::new());
-    for (index, source) in sources.iter().enumerate() {
-        progress.note(|| format!("token pair {index} of {}", sources.len()));
-        match Asset::of_pair(l1, *source).await {
-            Ok(asset) if asset.token.is_some_and(|token| skipped_tokens.contains(&token)) => {}
-            Ok(asset) if assets.iter().any(|known| known.source == asset.source) => {}
-            Ok(asset) => assets.push(asset),
-            Err(error) => report.add(&format!("the token bridge {source}"), Err(error)),
-        }
-    }
-    assets
-}
-
-async fn add_factory_pairs(l1: &L1Bridge, sources: &mut Vec<Address>) -> Result<()> {
-    let factory = l1.ask(&AndeBridge::tokenFactoryCall {}).await?;
-    // The bridge names the factory before it is deployed.
-    if l1.client.code(factory).await?.is_empty() {
-        return Ok(());
-    }
-    let count: u64 = l1.read(factory, &AndeTokenFactory::tokenCountCall {}).await?.saturating_to();
-    let mut progress = Progress::new();
-    for index in 0..count {
-        progress.note(|| format!("token {index} of {count}"));
-        let token = l1.read(factory, &AndeTokenFactory::tokensCall(U256::from(index))).await?;
-        sources.push(l1.read(factory, &AndeTokenFactory::pairOfCall { token }).await?.tokenBridge);
-    }
-    Ok(())
 }
 
 /// The funds that a message moves.
@@ -102,7 +59,7 @@ pub(super) struct Transfer<'a> {
 
 impl<'a> Transfer<'a> {
     /// Decodes a message of either direction. Returns `None` if it moves none of the `assets`.
-    pub(super) fn of(message: &Message, assets: &'a [Asset]) -> Option<Self> {
+    pub(super) fn decode(message: &Message, assets: &'a [Asset]) -> Option<Self> {
         let Message { from, to, amount, .. } = *message;
         if !amount.is_zero() {
             let asset = assets.iter().find(|asset| asset.token.is_none())?;
@@ -132,7 +89,7 @@ mod tests {
             (erc_7930, Bytes::from(recipient.to_vec()), U256::from(9)).abi_encode_params().into();
         let moved = |from, to| {
             let message = Message { from, to, payload: payload.clone(), ..Message::default() };
-            Transfer::of(&message, &assets).map(|it| (it.from, it.to, it.amount))
+            Transfer::decode(&message, &assets).map(|it| (it.from, it.to, it.amount))
         };
         let transfer = Some((sender, recipient, U256::from(9)));
         assert_eq!([moved(source, gate), moved(gate, source)], [transfer; 2]);

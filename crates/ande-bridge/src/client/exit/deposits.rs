@@ -18,13 +18,13 @@ use eyre::{Result, ensure};
 use tokio::sync::OnceCell;
 
 use super::{
-    super::withdrawal_status::Message,
     assets::Transfer,
     item::{Item, Kind, Status},
     report::{Progress, Report},
     rollup::SlotProof,
     search::{Search, mapping_slot},
 };
+use crate::client::withdrawal_status::Message;
 
 /// Storage slot of `AndeGate` with `arrived` in its lowest 64 bits and `undelivered` in the next.
 const COUNTERS_SLOT: B256 = B256::with_last_byte(3);
@@ -70,7 +70,7 @@ impl Search<'_> {
         arrived: u64,
         arrived_proof: &OnceCell<SlotProof>,
     ) -> Result<Option<Item>> {
-        let transfer = Transfer::of(&message, self.assets).filter(|it| it.from == self.account);
+        let transfer = Transfer::decode(&message, self.assets).filter(|it| it.from == self.account);
         let Some(Transfer { asset, amount, .. }) = transfer else { return Ok(None) };
         let number = message.number;
         let waiting = mapping_slot(U256::from(number).into(), WAITING_SLOT);

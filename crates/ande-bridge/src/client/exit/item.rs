@@ -12,9 +12,10 @@ use ande_client::{
 use ande_contracts::AndeBridge;
 use serde::{Serialize, Serializer};
 
-use super::{super::l1_bridge::L1Bridge, assets::Asset};
+use super::assets::Asset;
+use crate::client::l1_bridge::L1Bridge;
 
-#[derive(Clone, Copy, Serialize)]
+#[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case", tag = "kind", content = "number")]
 pub(super) enum Kind {
     Balance,
@@ -24,20 +25,28 @@ pub(super) enum Kind {
     Deposit(u64),
 }
 
-#[derive(Serialize)]
+/// The state of a payment.
+#[derive(Debug, Serialize)]
 #[serde(rename_all = "snake_case", tag = "status")]
-pub(super) enum Status {
+pub enum Status {
     /// The item is not paid yet. `cast` is the command that pays it.
     Due {
+        /// The call that pays the item.
         #[serde(skip)]
         call: Call,
+        /// The `cast` command of that call.
         cast: String,
     },
+    /// This run has paid the item.
     Paid {
+        /// The paying transaction on L1.
         transaction: B256,
     },
+    /// The item was paid before this run.
     PaidEarlier,
+    /// The item cannot be paid, or its payment failed.
     Failed {
+        /// The reason.
         error: String,
     },
 }
@@ -52,19 +61,22 @@ impl Status {
     }
 }
 
-#[derive(Serialize)]
-pub(super) struct Item {
+/// A balance, debt, withdrawal or deposit that the exit pays.
+#[derive(Debug, Serialize)]
+pub struct Item {
     #[serde(flatten)]
     pub(super) kind: Kind,
+    /// Ether or a token.
     #[serde(flatten)]
-    pub(super) asset: Asset,
+    pub asset: Asset,
     /// The recipient on L1.
     pub(super) to: Address,
     /// In wei or in the token's smallest unit.
     #[serde(serialize_with = "decimal")]
-    pub(super) amount: U256,
+    pub amount: U256,
+    /// The state of the payment.
     #[serde(flatten)]
-    pub(super) status: Status,
+    pub status: Status,
 }
 
 /// Writes an amount as a decimal string, because JSON numbers lose precision.
@@ -73,7 +85,8 @@ pub(super) fn decimal<S: Serializer>(amount: &U256, serializer: S) -> Result<S::
 }
 
 impl Item {
-    pub(super) fn name(&self) -> String {
+    /// Names the item, as in `deposit 3`.
+    pub fn name(&self) -> String {
         match self.kind {
             Kind::Balance => "balance".to_owned(),
             Kind::Debt => "debt".to_owned(),
@@ -83,7 +96,7 @@ impl Item {
     }
 
     /// Pays the item if it is due. A failure is stored in the item.
-    pub(super) async fn pay(&mut self, l1: &L1Bridge, key: &PrivateKeySigner) {
+    pub async fn pay(&mut self, l1: &L1Bridge, key: &PrivateKeySigner) {
         let Status::Due { call, .. } = &self.status else { return };
         note(&format!("paying {}: {}", self.name(), self.asset.format(self.amount)));
         match send(&l1.provider, call, key).await {

@@ -3,39 +3,46 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256, U256};
-use ande_client::text::{note, printable, table};
+use ande_client::text::note;
 use eyre::Result;
 use serde::Serialize;
 
 use super::{
-    super::l1_bridge::Ending,
     assets::Asset,
     item::{Item, Status, decimal},
 };
+use crate::client::l1_bridge::Ending;
 
 /// Interval between progress notes.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
-#[derive(Serialize)]
-pub(super) struct Report {
-    account: Address,
+/// Everything that an account holds in the exit state.
+#[derive(Debug, Serialize)]
+pub struct Report {
+    /// The holder.
+    pub account: Address,
     ended: bool,
     exit_block: u64,
     state_root: B256,
-    pub(super) items: Vec<Item>,
+    /// The payments, in the order in which they must be sent.
+    pub items: Vec<Item>,
     /// The sums that this run paid, or that a dry run found due.
-    totals: Vec<Total>,
+    pub totals: Vec<Total>,
     /// The searches that failed, so that `items` may be incomplete.
-    problems: Vec<String>,
+    pub problems: Vec<String>,
 }
 
-#[derive(Serialize)]
-struct Total {
+/// The sum of one asset for one recipient.
+#[derive(Debug, Serialize)]
+pub struct Total {
+    /// Ether or a token.
     #[serde(flatten)]
-    asset: Asset,
-    to: Address,
+    pub asset: Asset,
+    /// The recipient on L1.
+    pub to: Address,
+    /// In wei or in the token's smallest unit.
     #[serde(serialize_with = "decimal")]
-    amount: U256,
+    pub amount: U256,
 }
 
 impl Report {
@@ -63,7 +70,7 @@ impl Report {
     }
 
     /// Computes the totals for each asset and recipient.
-    pub(super) fn add_up(&mut self) {
+    pub fn add_up(&mut self) {
         let counts = |item: &&Item| matches!(item.status, Status::Due { .. } | Status::Paid { .. });
         for Item { asset, to, amount, .. } in self.items.iter().filter(counts) {
             match self
@@ -77,39 +84,10 @@ impl Report {
         }
     }
 
-    pub(super) fn is_complete(&self) -> bool {
+    /// Returns whether no search and no payment has failed.
+    pub fn is_complete(&self) -> bool {
         self.problems.is_empty()
             && !self.items.iter().any(|item| matches!(item.status, Status::Failed { .. }))
-    }
-
-    pub(super) fn text(&self) -> String {
-        let row = |item: &Item| {
-            let status = match &item.status {
-                Status::Due { .. } => "due".to_owned(),
-                Status::Paid { transaction } => format!("paid in {transaction}"),
-                Status::PaidEarlier => "paid earlier".to_owned(),
-                Status::Failed { error } => format!("FAILED: {}", printable(error)),
-            };
-            vec![item.name(), item.asset.format(item.amount), status]
-        };
-        let rows: Vec<_> = self.items.iter().map(row).collect();
-        let mut text = if rows.is_empty() {
-            String::new()
-        } else {
-            table(&["ITEM", "AMOUNT", "STATUS"], &rows)
-        };
-        let is_dry_run = self.items.iter().any(|item| matches!(item.status, Status::Due { .. }));
-        let verb = if is_dry_run { "would pay" } else { "paid" };
-        for Total { asset, to, amount } in &self.totals {
-            text += &format!("{verb} {} to {to}\n", asset.format(*amount));
-        }
-        if self.totals.is_empty() && self.is_complete() {
-            text += &format!("nothing is left to pay for {}\n", self.account);
-        }
-        for problem in &self.problems {
-            text += &format!("INCOMPLETE: {}\n", printable(problem));
-        }
-        text
     }
 }
 

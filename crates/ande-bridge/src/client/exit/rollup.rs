@@ -1,6 +1,6 @@
-//! Reads the exit state from a node, from a data directory, or from a chain rebuilt from L1.
+//! Reads the exit state from a node or from a local database.
 
-use std::{path::Path, time::Duration};
+use std::time::Duration;
 
 use alloy::{
     eips::BlockNumberOrTag,
@@ -10,27 +10,23 @@ use alloy::{
     sol_types::SolCall,
     transports::{TransportError, TransportResult},
 };
-use ande_client::{provider::provider, text::note};
-use ande_config::NodeConfig;
+use ande_client::provider::provider;
 use ande_contracts::AndeGate;
-use ande_execution::GATE;
-use ande_membership::present;
-use ande_primitives::Height;
-use ande_sync::{ExitState, ExitStateError, rebuild_up_to};
+use ande_execution::{EvmReader, GATE};
+use async_trait::async_trait;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use url::Url;
 
-use super::super::{
-    client::PRUNED,
+use crate::client::{
+    connection::PRUNED,
     l1_bridge::Ending,
     withdrawal_status::{Message, Withdrawal},
 };
-use crate::commands::restore::reporter;
 
 /// The remedy that works whatever the nodes have kept.
-pub(super) const FROM_L1: &str = "rebuild the chain from L1 with `--config node.toml --from-l1 DIR` \
+pub const FROM_L1: &str = "rebuild the chain from L1 with `--config node.toml --from-l1 DIR` \
     (docs/tutorials/bridge-exit.md)";
 /// Attempts of a request that the node rate limits, and the delay between them.
 const ATTEMPTS: usize = 20;
@@ -39,65 +35,30 @@ const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// The proof of a contract's account, and the proof of one of its slots.
 pub(super) type SlotProof = (Vec<Bytes>, Vec<Bytes>);
 
-/// The exit state.
-pub(super) enum Rollup {
-    /// No record has become ready, so the exit contract treats the state as empty.
-    Empty,
-    Node {
-        node: DynProvider,
-        at: BlockNumberOrTag,
-    },
-    Stored {
-        state: Box<ExitState>,
-        height: u64,
-    },
+/// An exit state in a local database.
+#[async_trait(?Send)]
+pub trait LocalState: std::fmt::Debug {
+    /// Returns the reader of accounts and proofs.
+    fn evm(&self) -> &EvmReader;
+    /// Returns a message to L1, or `None` if the database lacks its receipt.
+    async fn withdrawal(&self, number: u64) -> Result<Option<AndeGate::Message>>;
 }
 
-impl Rollup {
-    pub(super) fn node(url: &Url, height: u64) -> Result<Self> {
-        Ok(Self::Node { node: provider(url)?, at: height.into() })
-    }
+/// The exit state.
+#[derive(Debug)]
+pub enum Rollup<'a> {
+    /// No record has become ready, so the exit contract treats the state as empty.
+    Empty,
+    /// A node, and the exit block.
+    Node(DynProvider, BlockNumberOrTag),
+    /// A local database, and the height of the exit block.
+    Stored(&'a dyn LocalState, u64),
+}
 
-    /// Opens the data directory of a stopped node.
-    pub(super) async fn stored(config: NodeConfig, height: u64) -> Result<Self> {
-        let on_copy = |dir: &Path| {
-            note(&format!(
-                "rolling a copy of the state back to block {height}; delete {} after the exit",
-                dir.display()
-            ));
-        };
-        match ExitState::open(&present(config).await?, Height(height), on_copy).await {
-            Ok(state) => Ok(Self::Stored { state: Box::new(state), height }),
-            Err(ExitStateError::Sync(error)) => Err(error)
-                .wrap_err(format!("cannot open the data directory. Stop its node, or {FROM_L1}")),
-            Err(error) => bail!("the exit needs block {height}, but {error}: {FROM_L1}"),
-        }
-    }
-
-    /// Executes the batches on L1 up to the exit block, and opens the result.
-    pub(super) async fn rebuilt(
-        config: NodeConfig,
-        dir: &Path,
-        from: u64,
-        height: u64,
-    ) -> Result<Self> {
-        ensure!(
-            config.later_contract.is_none(),
-            "the first blocks of this chain were never posted to L1. Run `ande snapshot import` \
-             and `ande restore`, then exit without --from-l1"
-        );
-        // A subdirectory, so that a node's own data directory is never written to by mistake.
-        let config = NodeConfig { data_dir: dir.join("exit-chain"), ..config };
-        note(&format!("rebuilding the chain from L1 up to block {height}"));
-        let rebuilt = rebuild_up_to(&config, from, Height(height), reporter()).await;
-        rebuilt.wrap_err("cannot rebuild the chain from L1")?;
-        Self::stored(config, height).await
-    }
-
-    pub(super) async fn close(self) {
-        if let Self::Stored { state, .. } = self {
-            state.close().await;
-        }
+impl Rollup<'_> {
+    /// Reads the state at `height` from the node at `url`.
+    pub fn node(url: &Url, height: u64) -> Result<Self> {
+        Ok(Self::Node(provider(url)?, height.into()))
     }
 
     /// Proves an account, and checks that the proof leads to the bridge's state root.
@@ -120,13 +81,13 @@ impl Rollup {
     async fn proof(&self, address: Address, slots: &[B256]) -> Result<Proof> {
         match self {
             Self::Empty => Ok(Proof::default()),
-            Self::Node { node, at } => {
+            Self::Node(node, at) => {
                 request(node, "eth_getProof", json!([address, slots, at])).await.wrap_err(format!(
                     "the node cannot prove the exit block. If it is your node, stop it and pass \
                      --config, which has no limit on the block's age. Otherwise {FROM_L1}"
                 ))
             }
-            Self::Stored { state, height } => Ok(state.evm().proof(*height, address, slots)?),
+            Self::Stored(state, height) => Ok(state.evm().proof(*height, address, slots)?),
         }
     }
 
@@ -140,10 +101,10 @@ impl Rollup {
     pub(super) async fn storage(&self, address: Address, slot: B256) -> Result<U256> {
         let value: B256 = match self {
             Self::Empty => B256::ZERO,
-            Self::Node { node, at } => {
+            Self::Node(node, at) => {
                 request(node, "eth_getStorageAt", json!([address, slot, at])).await?
             }
-            Self::Stored { state, height } => state.evm().storage(*height, address, slot.into())?,
+            Self::Stored(state, height) => state.evm().storage(*height, address, slot.into())?,
         };
         Ok(value.into())
     }
@@ -152,12 +113,12 @@ impl Rollup {
     pub(super) async fn ask_gate<C: SolCall>(&self, call: &C) -> Result<C::Return> {
         match self {
             Self::Empty => bail!("the empty state has no gate"),
-            Self::Node { node, at } => {
+            Self::Node(node, at) => {
                 let call = json!({ "to": GATE, "input": Bytes::from(call.abi_encode()) });
                 let output: Bytes = request(node, "eth_call", json!([call, at])).await?;
                 Ok(C::abi_decode_returns(&output)?)
             }
-            Self::Stored { state, height } => Ok(state.evm().ask_gate(*height, call)?),
+            Self::Stored(state, height) => Ok(state.evm().ask_gate(*height, call)?),
         }
     }
 
@@ -165,8 +126,8 @@ impl Rollup {
     pub(super) async fn withdrawal(&self, number: u64) -> Result<Option<Message>> {
         let node = match self {
             Self::Empty => return Ok(None),
-            Self::Node { node, .. } => node,
-            Self::Stored { state, .. } => {
+            Self::Node(node, _) => node,
+            Self::Stored(state, _) => {
                 let found = state.withdrawal(number).await?;
                 return Ok(found.map(|AndeGate::Message { number, from, to, amount, payload }| {
                     Message { number, from, to, amount, payload }

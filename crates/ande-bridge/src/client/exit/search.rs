@@ -6,16 +6,17 @@ use alloy::{
     sol_types::SolValue as _,
 };
 use ande_client::send::Call;
-use ande_contracts::{AndeBridge, AndeExit};
+use ande_contracts::{AndeBridge, AndeExit, AndeTokenFactory};
 use ande_execution::COURIER;
 use eyre::Result;
 
 use super::{
-    super::l1_bridge::L1Bridge,
     assets::Asset,
     item::{Item, Kind, Status},
+    report::{Progress, Report},
     rollup::Rollup,
 };
+use crate::client::l1_bridge::L1Bridge;
 
 /// Storage slot of the balances in `AndeTokenGate`.
 const BALANCES_SLOT: u64 = 0;
@@ -24,7 +25,7 @@ pub(super) struct Search<'a> {
     pub(super) bridge: &'a L1Bridge,
     /// The address of `AndeExit`.
     pub(super) exit: Address,
-    pub(super) rollup: &'a Rollup,
+    pub(super) rollup: &'a Rollup<'a>,
     pub(super) account: Address,
     pub(super) assets: &'a [Asset],
 }
@@ -109,6 +110,46 @@ fn obstacle(account: Address, code_hash: B256, payer: Option<Address>) -> Option
     } else {
         None
     }
+}
+
+/// Returns ether, the factory's pairs and the pairs of the `extra` token bridges. A pair that cannot
+/// be read becomes a problem of the report.
+pub(super) async fn find_assets(
+    l1: &L1Bridge,
+    extra: &[Address],
+    skipped_tokens: &[Address],
+    report: &mut Report,
+) -> Vec<Asset> {
+    let mut sources = extra.to_vec();
+    let listed = add_factory_pairs(l1, &mut sources).await;
+    report.add("the factory's token pairs", listed.map(|()| None));
+    let (mut assets, mut progress) = (vec![Asset::ether(l1.address)], Progress::new());
+    for (index, source) in sources.iter().enumerate() {
+        progress.note(|| format!("token pair {index} of {}", sources.len()));
+        match Asset::read_pair(l1, *source).await {
+            Ok(asset) if asset.token.is_some_and(|token| skipped_tokens.contains(&token)) => {}
+            Ok(asset) if assets.iter().any(|known| known.source == asset.source) => {}
+            Ok(asset) => assets.push(asset),
+            Err(error) => report.add(&format!("the token bridge {source}"), Err(error)),
+        }
+    }
+    assets
+}
+
+async fn add_factory_pairs(l1: &L1Bridge, sources: &mut Vec<Address>) -> Result<()> {
+    let factory = l1.ask(&AndeBridge::tokenFactoryCall {}).await?;
+    // The bridge names the factory before it is deployed.
+    if l1.client.code(factory).await?.is_empty() {
+        return Ok(());
+    }
+    let count: u64 = l1.read(factory, &AndeTokenFactory::tokenCountCall {}).await?.saturating_to();
+    let mut progress = Progress::new();
+    for index in 0..count {
+        progress.note(|| format!("token {index} of {count}"));
+        let token = l1.read(factory, &AndeTokenFactory::tokensCall(U256::from(index))).await?;
+        sources.push(l1.read(factory, &AndeTokenFactory::pairOfCall { token }).await?.tokenBridge);
+    }
+    Ok(())
 }
 
 #[cfg(test)]

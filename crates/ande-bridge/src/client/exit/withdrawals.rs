@@ -9,13 +9,13 @@ use futures::{StreamExt as _, stream};
 use tokio::sync::OnceCell;
 
 use super::{
-    super::withdrawal_status::Message,
     assets::Transfer,
     item::{Item, Kind, Status},
     report::{Progress, Report},
     rollup::{FROM_L1, Rollup, SlotProof},
     search::Search,
 };
+use crate::client::withdrawal_status::Message;
 
 /// Storage slot of the message root in `AndeGate`.
 const ROOT_SLOT: B256 = B256::with_last_byte(1);
@@ -60,7 +60,7 @@ impl Search<'_> {
         message: Message,
         root_proof: &OnceCell<SlotProof>,
     ) -> Result<Option<Item>> {
-        let transfer = Transfer::of(&message, self.assets);
+        let transfer = Transfer::decode(&message, self.assets);
         let Some(Transfer { asset, to, amount, .. }) =
             transfer.filter(|it| [it.from, it.to].contains(&self.account))
         else {

@@ -1,45 +1,24 @@
 //! `ande bridge`: moves ether and tokens between L1 and the rollup.
 
-mod claim;
-pub(crate) mod client;
-mod debt;
-mod deposit;
-mod deposit_status;
 mod end;
+mod endpoints;
 mod exit;
 mod genesis;
-mod l1_bridge;
-mod outlook;
 mod pairs;
-pub(super) mod payer;
-mod record;
+pub(crate) mod payer;
 mod sending;
 mod status;
-#[cfg(test)]
-mod test_support;
-mod token;
-mod transfer;
-mod trust;
-mod withdraw;
-mod withdrawal_status;
 
 use clap::{Args, Subcommand};
 use eyre::Result;
 
 use self::{
-    claim::ClaimArgs,
     end::EndArgs,
     exit::ExitArgs,
     genesis::GenesisArgs,
     pairs::{AddTokenArgs, TokensArgs},
-    record::RecordArgs,
+    sending::{ClaimArgs, RecordArgs, TransferArgs},
     status::StatusArgs,
-    transfer::TransferArgs,
-};
-pub(super) use self::{
-    payer::Payer,
-    sending::poll_again,
-    withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},
 };
 use crate::output::Output;
 

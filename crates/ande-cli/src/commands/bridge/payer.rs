@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 
 use alloy::signers::local::PrivateKeySigner;
+use ande_client::deployment::signer;
 use clap::Args;
 use eyre::Result;
 
-use crate::{deployment::signer, password::Password};
+use crate::password::Password;
 
 /// The paying account.
 #[derive(Debug, Args)]

@@ -2,26 +2,19 @@
 
 mod change;
 mod fallback;
-mod members;
-mod readiness;
 mod settle;
 
-use std::time::Duration;
-
+use ande_ops::cluster::Change;
 use clap::Subcommand;
-use eyre::{Result, ensure};
+use eyre::Result;
 use url::Url;
 
 use self::{
-    change::{Change, Changed},
+    change::{ChangeArgs, lines},
     fallback::{Agree, Propose},
-    members::{newcomer, position},
     settle::Settle,
 };
 use crate::output::Output;
-
-/// Time for a new member to restart and connect to the others.
-const JOIN_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
@@ -37,7 +30,7 @@ pub(crate) enum ClusterCommand {
         #[arg(required = true, value_name = "URL")]
         nodes: Vec<Url>,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Remove members; their nodes continue as followers
     #[command(after_help = "Example:\n  \
@@ -47,7 +40,7 @@ pub(crate) enum ClusterCommand {
         #[arg(required = true, value_name = "MEMBER")]
         members: Vec<String>,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Give a member the highest leader priority; in mode single, make it the block producer
     #[command(after_help = "Example:\n  \
@@ -57,7 +50,7 @@ pub(crate) enum ClusterCommand {
         #[arg(value_name = "MEMBER")]
         member: String,
         #[command(flatten)]
-        change: Change,
+        change: ChangeArgs,
     },
     /// Add L1 settlement to a running chain
     ///
@@ -77,40 +70,14 @@ pub(crate) enum ClusterCommand {
 
 impl ClusterCommand {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
-        // New members must restart before their votes are needed.
-        let delay = if matches!(self, Self::Add { .. }) { JOIN_DELAY } else { Duration::ZERO };
-        let mut leader = None;
-        let (members, change) = match self {
-            Self::Add { nodes, change } => {
-                let (config, last) = change.read().await?;
-                let mut members = last.members;
-                for url in nodes {
-                    members.push(newcomer(&config, url).await?);
-                }
-                (members, change)
-            }
-            Self::Remove { members: gone, change } => {
-                let mut members = change.read().await?.1.members;
-                for member in gone {
-                    members.remove(position(&members, &member)?);
-                }
-                ensure!(
-                    !members.is_empty(),
-                    "cannot remove all members: the chain would produce no blocks"
-                );
-                (members, change)
-            }
-            Self::Promote { member, change } => {
-                let mut members = change.read().await?.1.members;
-                let position = position(&members, &member)?;
-                members[..=position].rotate_right(1);
-                leader = Some(members[0].signer);
-                (members, change)
-            }
+        let changed = match self {
+            Self::Add { nodes, change } => Change::from(change).add(nodes).await?,
+            Self::Remove { members, change } => Change::from(change).remove(&members).await?,
+            Self::Promote { member, change } => Change::from(change).promote(&member).await?,
             Self::Settle(settle) => return settle.run(output).await,
             Self::Fallback(propose) => return propose.run(output).await,
             Self::Agree(agree) => return agree.run(output).await,
         };
-        output.show(&change.make(members, leader, delay).await?, Changed::lines)
+        output.show(&changed, lines)
     }
 }

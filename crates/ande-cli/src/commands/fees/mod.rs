@@ -3,16 +3,13 @@
 mod fund;
 mod screen;
 
+use ande_ops::nodes::ask_fees;
 use clap::Args;
 use eyre::{Result, ensure};
 
 use self::fund::FundCommand;
 pub(super) use self::screen::validator_lines;
-use crate::{
-    deployment::ChainArgs,
-    nodes::{NodeArgs, ask_fees},
-    output::Output,
-};
+use crate::{deployment::ChainArgs, nodes::NodeArgs, output::Output};
 
 #[derive(Debug, Args)]
 #[command(

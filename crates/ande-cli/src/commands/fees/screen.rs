@@ -6,9 +6,8 @@ use ande_client::{
     text::table,
 };
 use ande_forks::date;
+use ande_ops::diagnosis::time;
 use ande_rpc::{FeeFund, FeePricing, Fees, LastReport, ScheduledChange, ValidatorFees};
-
-use crate::diagnosis::time;
 
 const UNKNOWN: &str = "unknown";
 /// Amounts are cut to this many significant digits.

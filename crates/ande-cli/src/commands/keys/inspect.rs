@@ -94,7 +94,8 @@ mod tests {
 
     use alloy::signers::k256::ecdsa::VerifyingKey;
 
-    use super::{super::new::make, *};
+    use super::*;
+    use crate::commands::keys::new::make;
 
     #[test]
     fn both_kinds_are_inspected() {

@@ -1,31 +1,24 @@
 //! `ande owner`: the tasks of the account that owns the consensus contract.
-//!
-//! A task is a list of changes. A key or a Safe makes the calls directly. A timelock first
-//! schedules them as one operation, which `execute` runs after the delay.
 
-mod action;
-mod change;
 mod fork;
-mod operation;
-mod parameters;
-mod pending;
-mod session;
-mod show;
-mod tasks;
-mod timelock;
+mod screen;
 
 use alloy::primitives::{Address, B256};
-use ande_client::address::parse_address;
+use ande_client::{
+    address::parse_address,
+    events::EventSearch,
+    owner::{
+        Assignment, Session, announce_fork, apply, cancel, cancel_fork, execute, open_registration,
+        overview, set, set_allowed, set_guardian,
+    },
+};
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
 
-use self::{
-    change::apply,
-    fork::{Announcement, ForksContract},
-    parameters::Assignment,
-    session::{Account, Session},
+use self::fork::{Announcement, ForksContract};
+use crate::{
+    commands::bridge::payer::Payer, deployment::ChainArgs, output::Output, sender::SendMode,
 };
-use crate::{deployment::ChainArgs, events::Newest, output::Output};
 
 /// The subcommands of `ande owner`.
 #[derive(Debug, Subcommand)]
@@ -131,51 +124,71 @@ pub(crate) struct Selected {
 
 impl OwnerCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let open = async |account: &Account| Session::open(chain, account).await;
-        match self {
-            Self::Show(search) => return show::run(chain, &search, output).await,
+        let open = async |account: &Account| {
+            let sender = account.mode.sender(|| account.payer.key())?;
+            Session::open(chain.open().await?, sender).await
+        };
+        let outcome = match self {
+            Self::Show(search) => {
+                let found = overview(&chain.open().await?, search.events()).await?;
+                return output.show(&found, screen::overview);
+            }
             Self::Set { assignments, account } => {
                 let session = open(&account).await?;
-                apply(tasks::set(&session, &assignments).await?, session).await
+                apply(set(&session, &assignments).await?, session).await
             }
             Self::Allow(Listed { owners, account }) => {
                 let session = open(&account).await?;
-                apply(tasks::set_allowed(&session, &owners, true).await?, session).await
+                apply(set_allowed(&session, &owners, true).await?, session).await
             }
             Self::Disallow(Listed { owners, account }) => {
                 let session = open(&account).await?;
-                apply(tasks::set_allowed(&session, &owners, false).await?, session).await
+                apply(set_allowed(&session, &owners, false).await?, session).await
             }
             Self::OpenRegistration(account) => {
                 let session = open(&account).await?;
-                apply(vec![tasks::open_registration(&session).await?], session).await
+                apply(vec![open_registration(&session).await?], session).await
             }
             Self::SetGuardian { guardian, account } => {
                 let session = open(&account).await?;
-                apply(vec![tasks::set_guardian(&session, guardian).await?], session).await
+                apply(vec![set_guardian(&session, guardian).await?], session).await
             }
             Self::ScheduleFork { fork, contract, account } => {
                 let session = open(&account).await?;
-                apply(vec![contract.announce(chain, &session, &fork).await?], session).await
+                apply(
+                    vec![
+                        announce_fork(
+                            &session,
+                            contract.forks,
+                            chain.genesis()?,
+                            fork.fork,
+                            fork.at,
+                        )
+                        .await?,
+                    ],
+                    session,
+                )
+                .await
             }
             Self::CancelFork { contract, account } => {
                 let session = open(&account).await?;
-                apply(vec![contract.cancel(chain, &session).await?], session).await
+                apply(vec![cancel_fork(&session, contract.forks, chain.genesis()?).await?], session)
+                    .await
             }
             Self::Execute(Selected { id, search, account }) => {
-                pending::execute(open(&account).await?, id, &search).await
+                execute(open(&account).await?, id, search.events()).await
             }
             Self::Cancel(Selected { id, search, account }) => {
-                pending::cancel(open(&account).await?, id, &search).await
+                cancel(open(&account).await?, id, search.events()).await
             }
-        }?
-        .show(output)
+        }?;
+        screen::show(&outcome, output)
     }
 }
 
 impl Search {
-    const fn events(&self) -> Newest {
-        Newest::since(self.from_block)
+    const fn events(&self) -> EventSearch {
+        EventSearch::since(self.from_block)
     }
 }
 
@@ -187,4 +200,13 @@ fn parse_account(text: &str) -> Result<Address> {
 
 fn parse_guardian(text: &str) -> Result<Address> {
     if text == "none" { Ok(Address::ZERO) } else { parse_account(text) }
+}
+
+/// The account that sends: the owner, or an account with a role in the owner's timelock.
+#[derive(Debug, Args)]
+pub(crate) struct Account {
+    #[command(flatten)]
+    payer: Payer,
+    #[command(flatten)]
+    mode: SendMode,
 }

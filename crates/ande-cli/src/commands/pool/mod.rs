@@ -1,26 +1,29 @@
 //! `ande pool`: creates, runs and leaves fixed-term delegation pools.
 
-mod collect;
-mod contract;
 mod create;
-mod holder;
-mod operator;
+mod rewards;
 mod session;
 mod show;
 
 use std::path::PathBuf;
 
-use alloy::primitives::U256;
-use ande_client::amount::parse_tokens;
+use alloy::{primitives::U256, sol_types::SolCall};
+use ande_client::{amount::parse_tokens, pool::Session, voting_key};
 use ande_contracts::AndePool;
 use clap::Subcommand;
-use eyre::Result;
+use eyre::{ContextCompat as _, Result};
 
 use self::{
-    collect::CollectArgs, create::CreateArgs, holder::RedeemArgs, session::Target, show::ShowArgs,
+    create::CreateArgs,
+    rewards::{CollectArgs, RedeemArgs},
+    session::{Target, finish},
+    show::ShowArgs,
 };
-use super::validator::{Node, checks::Checks, new_key::NewKey};
-use crate::{deployment::ChainArgs, output::Output};
+use crate::{
+    commands::validator::args::{CheckArgs, NewKeyArgs, Node},
+    deployment::ChainArgs,
+    output::Output,
+};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PoolCommand {
@@ -58,7 +61,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         #[command(flatten)]
         node: Node,
         /// Key file of the signer (voting key) [default: the configuration's validator key]
@@ -83,7 +86,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
     /// Redeem your shares, or the operator's bond and commission, from a pool that has ended
     ///
@@ -99,7 +102,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        new_key: NewKey,
+        new_key: NewKeyArgs,
     },
     /// Update the validator's node ID and endpoint; allowed once per epoch (operator only)
     #[command(after_help = "Example:\n  \
@@ -109,7 +112,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         #[command(flatten)]
         node: Node,
     },
@@ -120,7 +123,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
     /// After a halt, confirm that the validator is online (operator only)
     #[command(after_help = "Example:\n  \
@@ -129,7 +132,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         target: Target,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
 }
 
@@ -141,24 +144,54 @@ impl PoolCommand {
             Self::Collect(args) => return args.run(chain, output).await,
             Self::Redeem(args) => return args.run(chain, output).await,
             Self::Deposit { target, amount } => target.open(chain).await?.deposit(amount).await?,
-            Self::Exit { target, checks } => target.open(chain).await?.exit(&checks).await?,
+            Self::Exit { target, checks } => {
+                let checks = checks.read(chain)?;
+                target.open(chain).await?.exit(async |owner| checks.exiting(owner).await).await?
+            }
             Self::Launch { target, checks, node, signer_key } => {
-                target.open(chain).await?.launch(chain, &checks, node, signer_key).await?
+                let session = target.open(chain).await?;
+                session.check_launch().await?;
+                let voting = match signer_key {
+                    Some(file) => Box::new(ande_keys::read_validator_key(&file)?),
+                    None => voting_key::open(
+                        &chain.node()?.wrap_err("no voting key: pass --config or --signer-key")?,
+                    )?,
+                };
+                let node_id = node.id(chain)?;
+                checks.read(chain)?.registering(&session.owner, (node_id, &node.endpoint)).await?;
+                session.launch(&*voting, node_id, node.endpoint).await?
             }
             Self::RotateSigner { target, new_key } => {
-                target.open(chain).await?.rotate(&new_key).await?
+                target.open(chain).await?.rotate(&new_key.read().await?).await?
             }
             Self::Update { target, checks, node } => {
-                target.open(chain).await?.update(chain, &checks, node).await?
+                let session = target.open(chain).await?;
+                session.operated_validator()?;
+                let node_id = node.id(chain)?;
+                checks.read(chain)?.publishing(&session.owner, (node_id, &node.endpoint)).await?;
+                session.update(node_id, node.endpoint).await?
             }
             Self::Unjail { target, checks } => {
-                target.open(chain).await?.resume(chain, &checks, &AndePool::unjailCall).await?
+                resume(&target, chain, &checks, &AndePool::unjailCall).await?
             }
             Self::ConfirmPresence { target, checks } => {
-                let call = AndePool::confirmPresenceCall;
-                target.open(chain).await?.resume(chain, &checks, &call).await?
+                resume(&target, chain, &checks, &AndePool::confirmPresenceCall).await?
             }
         };
-        session.finish(Vec::new(), output).await
+        finish(session, Vec::new(), output).await
     }
+}
+
+/// Sends a call that gives the validator its duties back.
+async fn resume(
+    target: &Target,
+    chain: &ChainArgs,
+    checks: &CheckArgs,
+    call: &impl SolCall,
+) -> Result<Session> {
+    let session = target.open(chain).await?;
+    session.operated_validator()?;
+    checks.read(chain)?.returning().await?;
+    session.send(call).await?;
+    Ok(session)
 }

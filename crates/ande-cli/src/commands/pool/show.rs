@@ -4,18 +4,17 @@ use alloy::primitives::Address;
 use ande_client::{
     address::parse_address,
     amount::{format_tokens, format_units},
+    pool::{Pool, Stage},
     send::refused,
+    validators::RegisteredValidator,
 };
 use ande_contracts::AndeToken;
 use clap::Args;
 use eyre::Result;
 use serde::Serialize;
 
-use super::{
-    contract::{Pool, Stage},
-    create::{DAY_SECONDS, PERCENT_DECIMALS},
-};
-use crate::{deployment::ChainArgs, output::Output, validators::RegisteredValidator};
+use super::create::{DAY_SECONDS, PERCENT_DECIMALS};
+use crate::{deployment::ChainArgs, output::Output};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {

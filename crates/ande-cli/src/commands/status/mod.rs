@@ -4,6 +4,7 @@ mod screen;
 
 use std::{io::IsTerminal as _, time::Duration};
 
+use ande_ops::{diagnosis::Diagnosis, nodes::Asked};
 use clap::Args;
 use eyre::Result;
 use humantime::parse_duration;
@@ -12,8 +13,7 @@ use serde_json::{Value, json};
 use self::screen::screen;
 use crate::{
     deployment::ChainArgs,
-    diagnosis::{Diagnosis, examine},
-    nodes::{Asked, NodeArgs},
+    nodes::{NodeArgs, examine},
     output::Output,
 };
 

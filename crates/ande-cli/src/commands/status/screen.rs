@@ -4,8 +4,7 @@ use std::fmt::Write as _;
 
 use ande_client::text::{plain, printable, table};
 use ande_forks::{ChangeList, Upgrade};
-
-use crate::{
+use ande_ops::{
     diagnosis::{Diagnosis, named, time, trouble},
     nodes::{Asked, NodeStatus, Phase, Settlement},
 };

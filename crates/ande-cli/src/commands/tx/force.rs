@@ -7,44 +7,32 @@ use std::{
 
 use alloy::primitives::{B256, Bytes, U256, keccak256};
 use ande_client::{
-    amount::{format_tokens, parse_tokens},
-    send::{Call, refused},
+    amount::parse_tokens,
+    send::Call,
+    sender::Step,
     text::{note, plain},
+    tx::{L1, Named, files},
+    wait::poll_again,
 };
-use ande_contracts::{
-    AndeSequencerCoordinator::{self, ForcedEnqueued},
-    AndeSponsor,
-};
-use ande_primitives::MAX_FORCED_BYTES;
+use ande_contracts::AndeSequencerCoordinator::ForcedEnqueued;
+use ande_ops::delay::Source;
 use clap::Args;
-use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use url::Url;
 
-use super::{
-    files,
-    l1::{L1, L1Args},
-    sources::Source,
-    transaction::{self, Named, Signed},
-    verify::rejection,
-};
+use super::args::{L1Args, TRANSACTION_HELP};
 use crate::{
-    commands::bridge::{Payer, poll_again},
+    commands::bridge::payer::Payer,
     output::{BadNews, Output},
-    sender::{SendMode, Step, describe},
+    sender::{SendMode, describe},
 };
-
-/// The default payment exceeds the current fee by this part (1 / n), which covers about six
-/// transactions that reach the queue first.
-const FEE_MARGIN_DIVISOR: u64 = 10;
-/// The approximate L1 gas that a proof adds to a call, with four validators. Larger sets take more.
-const PROOF_GAS: u64 = 280_000;
 
 #[derive(Debug, Args)]
 #[command(group(clap::ArgGroup::new("subject").required(true)))]
 pub(super) struct ForceArgs {
-    #[arg(help = transaction::HELP, group = "subject")]
+    #[arg(help = TRANSACTION_HELP, group = "subject")]
     transaction: Option<Named>,
     /// The file of `ande tx prove`, for which the sponsor pays the queue's fee
     #[arg(long, value_name = "FILE", group = "subject")]
@@ -116,33 +104,8 @@ impl ForceArgs {
     async fn sponsored(&self, file: &Path) -> Result<(L1, Bytes, Call)> {
         let proof = files::read_proof(file)?;
         let sponsor = self.l1.open_sponsor().await?;
-        let delay = sponsor.verify(&proof).await?.map_err(|error| eyre!(rejection(error)))?;
-        ensure!(
-            !sponsor.has_paid(&delay).await?,
-            "the sponsor has already paid for nonce {} of {}; see `ande tx {}`",
-            delay.nonce,
-            delay.sender,
-            delay.transaction
-        );
-        check_size(&proof.transaction)?;
-        let base_fee = sponsor.l1.latest().await?.base_fee_per_gas.unwrap_or_default();
-        if U256::from(base_fee) * U256::from(PROOF_GAS) > sponsor.l1.forced_queue().await?.1 {
-            note(
-                "at this gas price the proof's gas costs more than the queue's fee; `ande tx force \
-                 TRANSACTION` without a proof is cheaper",
-            );
-        }
-        let surcharge = sponsor.contract.maxSurcharge().call().await.map_err(refused)?;
-        if !surcharge.is_zero() {
-            note(&format!(
-                "the call carries {} ETH for a surcharge that applies only when L1 gas is very \
-                 cheap; the sponsor returns the rest",
-                format_tokens(surcharge)
-            ));
-        }
-        let raw = proof.transaction.clone();
-        let call = AndeSponsor::forceCall { proof: proof.into() };
-        Ok((sponsor.l1, raw, Call::new(*sponsor.contract.address(), &call).value(surcharge)))
+        let (raw, call) = (proof.transaction.clone(), sponsor.force_call(proof).await?);
+        Ok((sponsor.l1, raw, call))
     }
 
     /// Checks a transaction, and returns the call of the coordinator.
@@ -159,14 +122,8 @@ impl ForceArgs {
                 })?
             }
         };
-        check_size(&raw)?;
-        let Signed { raw, .. } = Signed::decode(raw, l1.domain.l2_chain_id())?;
-        let (address, fee) = l1.forced_queue().await?;
-        let paid = self.fee.unwrap_or(fee + fee / U256::from(FEE_MARGIN_DIVISOR));
-        ensure!(paid >= fee, "the queue's fee is {} ETH; raise --fee", format_tokens(fee));
-        note(&format!("you pay the queue {} ETH, in addition to the gas", format_tokens(paid)));
-        let call = AndeSequencerCoordinator::enqueueForcedCall { rawTx: raw.clone() };
-        Ok((l1, raw, Call::new(address, &call).value(paid)))
+        let call = l1.force_call(raw.clone(), self.fee).await?;
+        Ok((l1, raw, call))
     }
 
     async fn wait_for_block(&self, index: u64, hash: B256) -> Result<Outcome> {
@@ -187,15 +144,6 @@ impl ForceArgs {
             }
         }
     }
-}
-
-fn check_size(raw: &Bytes) -> Result<()> {
-    ensure!(
-        raw.len() <= MAX_FORCED_BYTES,
-        "the transaction has {} bytes, and the forced queue takes at most {MAX_FORCED_BYTES}",
-        raw.len()
-    );
-    Ok(())
 }
 
 fn text(forced: &Forced) -> String {

@@ -1,14 +1,11 @@
 //! `ande tx`: the status of a transaction, its signed receipts, a proof of its delay, and forced
 //! inclusion.
 
-mod files;
+mod args;
 mod force;
-mod l1;
 mod prove;
 mod receipts;
-mod sources;
 mod status;
-mod transaction;
 mod verify;
 
 use clap::{Args, Subcommand};

@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
-use ande_delay::{Delay, ProofError};
+use ande_client::tx::{files, rejection};
+use ande_delay::Delay;
 use ande_forks::date;
 use clap::Args;
 use eyre::Result;
 use serde_json::json;
 
-use super::{files, l1::L1Args};
+use super::args::L1Args;
 use crate::output::{BadNews, Output};
 
 #[derive(Debug, Args)]
@@ -41,18 +42,6 @@ impl VerifyArgs {
             )
         })
     }
-}
-
-/// Says why a proof is invalid, and names the remedy.
-pub(super) fn rejection(error: ProofError) -> String {
-    let remedy = match error {
-        ProofError::OtherChain { .. } => "check --network, --sponsor and --l1-rpc",
-        ProofError::ProofExpired(_) | ProofError::Premature(_) => {
-            "add a newer block with `ande tx prove --receipts THIS_FILE`"
-        }
-        _ => "create a new one with `ande tx prove`",
-    };
-    format!("the proof is invalid: {error}; {remedy}")
 }
 
 /// Formats one line per fact.

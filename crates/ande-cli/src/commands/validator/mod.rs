@@ -1,32 +1,31 @@
 //! `ande validator`: registers and manages a validator.
 
-pub(crate) mod checks;
-pub(crate) mod new_key;
-pub(crate) mod owner;
+pub(super) mod args;
 mod show;
 mod sweep;
 
 use std::path::PathBuf;
 
-use alloy::primitives::{Address, B256, U256};
-use ande_client::{address::parse_address, amount::parse_tokens, text::note};
+use alloy::primitives::{Address, U256};
+use ande_client::{
+    address::parse_address,
+    amount::parse_tokens,
+    sender::Step,
+    text::note,
+    validator::Duty,
+    validators::{RegisteredValidator, list},
+    voting_key,
+};
 use clap::{Args, Subcommand};
-use eyre::{ContextCompat as _, Result, ensure};
+use eyre::{Result, ensure};
 use serde::Serialize;
 
 use self::{
-    checks::Checks,
-    new_key::NewKey,
-    owner::{Duty, Owner, OwnerKey},
-    show::ShowArgs,
+    args::{CheckArgs, NewKeyArgs, Node, OwnerKey},
+    show::{ShowArgs, rows},
     sweep::SweepArgs,
 };
-use crate::{
-    deployment::ChainArgs,
-    output::Output,
-    sender::{Step, describe},
-    validators::{RegisteredValidator, list, rows},
-};
+use crate::{deployment::ChainArgs, output::Output, sender::describe};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ValidatorCommand {
@@ -44,7 +43,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         #[command(flatten)]
         node: Node,
         #[command(flatten)]
@@ -59,7 +58,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         #[command(flatten)]
         stake: Stake,
     },
@@ -69,7 +68,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
     /// Withdraw the stake, minus penalties, once it is unlocked
     Claim {
@@ -92,7 +91,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
     /// After a halt, confirm that the validator is online so that it keeps its seat
     ///
@@ -102,7 +101,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
     },
     /// Rotate the signer (voting key); allowed once per epoch
     ///
@@ -115,7 +114,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        new_key: NewKey,
+        new_key: NewKeyArgs,
     },
     /// Offer the validator and its stake to a new owner, who completes the transfer with `accept`
     ///
@@ -136,7 +135,7 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         /// Validator ID, or the address of its signer or owner
         who: String,
     },
@@ -145,27 +144,10 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
-        checks: Checks,
+        checks: CheckArgs,
         #[command(flatten)]
         node: Node,
     },
-}
-
-/// The node ID and endpoint that the contract publishes.
-#[derive(Debug, Args)]
-pub(crate) struct Node {
-    /// JSON-RPC URL at which other nodes reach this node
-    #[arg(long, value_name = "URL", value_parser = endpoint)]
-    pub(crate) endpoint: String,
-    /// Node ID [default: that of the configuration's node key]
-    #[arg(long, value_name = "HEX")]
-    node_id: Option<B256>,
-}
-
-/// Validates the endpoint, because the contract accepts any text but only one update per epoch.
-fn endpoint(text: &str) -> Result<String, &'static str> {
-    let url = url::Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
-    url.map(|_| text.to_owned()).ok_or("other nodes need a URL such as http://node.example:8545")
 }
 
 #[derive(Debug, Args)]
@@ -200,61 +182,59 @@ impl ValidatorCommand {
                 let node_id = node.id(chain)?;
                 let voting = match (signer_key, chain.node()?) {
                     (Some(file), _) => Some(Box::new(ande_keys::read_validator_key(&file)?) as _),
-                    (None, Some(node)) => Some(crate::voting_key::open(&node)?),
+                    (None, Some(node)) => Some(voting_key::open(&node)?),
                     (None, None) => None,
                 };
-                let owner = Owner::open(chain, &key).await?;
+                let owner = key.open(chain).await?;
                 ensure!(
                     owner.validator().await?.is_none(),
                     "{} already owns a validator; to add stake, run `ande validator top-up`",
                     owner.address
                 );
-                checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
-                checks.staking(chain, &owner).await?;
-                checks.earning(chain, &owner).await?;
+                checks.read(chain)?.registering(&owner, (node_id, &node.endpoint)).await?;
                 owner.register(node_id, node.endpoint, stake.tokens, voting.as_deref()).await?;
                 owner
             }
             Self::TopUp { key, checks, stake } => {
-                let owner = Owner::open(chain, &key).await?;
-                checks.staking(chain, &owner).await?;
+                let owner = key.open(chain).await?;
+                checks.read(chain)?.staking(&owner).await?;
                 owner.top_up(stake.tokens).await?;
                 owner
             }
             Self::Exit { key, checks } => {
-                let owner = Owner::open(chain, &key).await?;
-                checks.exiting(&owner).await?;
+                let owner = key.open(chain).await?;
+                checks.read(chain)?.exiting(&owner).await?;
                 owner.duty(Duty::Exit).await?
             }
-            Self::Claim { key } => Owner::open(chain, &key).await?.duty(Duty::Claim).await?,
+            Self::Claim { key } => key.open(chain).await?.duty(Duty::Claim).await?,
             Self::Unjail { key, checks } => {
-                checks.returning(chain).await?;
-                Owner::open(chain, &key).await?.duty(Duty::Unjail).await?
+                checks.read(chain)?.returning().await?;
+                key.open(chain).await?.duty(Duty::Unjail).await?
             }
             Self::ConfirmPresence { key, checks } => {
-                checks.returning(chain).await?;
-                Owner::open(chain, &key).await?.duty(Duty::ConfirmPresence).await?
+                checks.read(chain)?.returning().await?;
+                key.open(chain).await?.duty(Duty::ConfirmPresence).await?
             }
             Self::RotateSigner { key, new_key } => {
-                let owner = Owner::open(chain, &key).await?;
-                new_key_from_epoch = owner.rotate(&new_key).await?;
+                let owner = key.open(chain).await?;
+                new_key_from_epoch = owner.rotate(&new_key.read().await?).await?;
                 owner
             }
             Self::Offer { key, to } => {
-                let owner = Owner::open(chain, &key).await?;
+                let owner = key.open(chain).await?;
                 owner.offer(to).await?;
                 owner
             }
             Self::Accept { key, checks, who } => {
-                let owner = Owner::open(chain, &key).await?;
-                checks.earning(chain, &owner).await?;
+                let owner = key.open(chain).await?;
+                checks.read(chain)?.earning(&owner).await?;
                 owner.accept(&who).await?;
                 owner
             }
             Self::Update { key, checks, node } => {
                 let node_id = node.id(chain)?;
-                let owner = Owner::open(chain, &key).await?;
-                checks.publishing(chain, &owner, (node_id, &node.endpoint)).await?;
+                let owner = key.open(chain).await?;
+                checks.read(chain)?.publishing(&owner, (node_id, &node.endpoint)).await?;
                 owner.update(node_id, node.endpoint).await?;
                 owner
             }
@@ -275,21 +255,6 @@ impl ValidatorCommand {
             steps: owner.sender.finish().await?,
         };
         output.show(&done, Done::lines)
-    }
-}
-
-impl Node {
-    /// Returns `--node-id`, or else the ID of the configuration's node key.
-    pub(crate) fn id(&self, chain: &ChainArgs) -> Result<B256> {
-        if let Some(id) = self.node_id {
-            return Ok(id);
-        }
-        let node = chain.node()?.wrap_err("no node ID: pass --node-id or --config")?;
-        let key = node
-            .keys
-            .node
-            .wrap_err("this node has no keys.node: generate one with `ande keys new`")?;
-        Ok(ande_keys::read_node_key(&key)?.id().0)
     }
 }
 

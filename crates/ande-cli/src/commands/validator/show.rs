@@ -1,18 +1,20 @@
 //! `ande validator show`: a validator's registration, and its figures of rule F14.
 
 use alloy::primitives::Address;
-use ande_client::{send::refused, text::note};
+use ande_client::{
+    send::refused,
+    text::{note, table},
+    validators::{RegisteredValidator, find},
+};
+use ande_forks::date;
+use ande_ops::nodes::ask_fees;
 use ande_rpc::ValidatorFees;
 use clap::Args;
 use eyre::Result;
 use serde::Serialize;
 
 use crate::{
-    commands::fees::validator_lines,
-    deployment::ChainArgs,
-    nodes::{NodeArgs, ask_fees},
-    output::Output,
-    validators::{RegisteredValidator, find},
+    commands::fees::validator_lines, deployment::ChainArgs, nodes::NodeArgs, output::Output,
 };
 
 #[derive(Debug, Args)]
@@ -41,8 +43,8 @@ impl ShowArgs {
             note(&format!("cannot show the validator's income and spending: {error:#}"));
             None
         });
-        output.show(&Shown { registered: RegisteredValidator::of(&view), fees }, |shown| {
-            shown.registered.lines() + &shown.fees.as_ref().map(validator_lines).unwrap_or_default()
+        output.show(&Shown { registered: RegisteredValidator::from(&view), fees }, |shown| {
+            lines(&shown.registered) + &shown.fees.as_ref().map(validator_lines).unwrap_or_default()
         })
     }
 
@@ -53,4 +55,38 @@ impl ShowArgs {
         let fees = ask_fees(&self.nodes.ask_validators(chain).await?).await?;
         Ok(fees.validators.into_iter().find(|validator| validator.signer == signer))
     }
+}
+
+/// Formats one line per field.
+fn lines(validator: &RegisteredValidator) -> String {
+    let mut rows = vec![
+        ("id", validator.id.to_string()),
+        ("status", validator.status.to_owned()),
+        ("owner", validator.owner.to_string()),
+        ("signer", validator.signer.to_string()),
+        ("node", validator.node.to_string()),
+        ("endpoint", validator.endpoint.clone()),
+        ("stake", format!("{} tokens", validator.stake)),
+        ("weight", validator.weight.clone()),
+        ("joins", format!("from epoch {}", validator.join_epoch)),
+    ];
+    rows.extend(validator.leaving().map(|words| ("leaves", words)));
+    rows.extend(validator.locked_until().map(|time| ("unlocked", date(time))));
+    rows.iter().map(|(name, value)| format!("{name:10}{value}\n")).collect()
+}
+
+/// Formats a table with one row per validator.
+pub(crate) fn rows(all: &[RegisteredValidator]) -> String {
+    let row = |it: &RegisteredValidator| {
+        vec![
+            it.id.to_string(),
+            it.status.to_owned(),
+            it.signer.to_string(),
+            it.stake.clone(),
+            it.weight.clone(),
+            it.endpoint.clone(),
+        ]
+    };
+    let rows: Vec<_> = all.iter().map(row).collect();
+    table(&["ID", "STATUS", "SIGNER", "STAKE", "WEIGHT", "ENDPOINT"], &rows)
 }

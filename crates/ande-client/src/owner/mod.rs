@@ -1,0 +1,25 @@
+//! The tasks of the account that owns the consensus contract. A task is a list of changes. A key or
+//! a Safe makes the calls directly. A timelock first schedules them as one operation, which
+//! [`execute`] runs after the delay.
+
+mod action;
+mod change;
+mod fork;
+mod operation;
+mod overview;
+mod parameters;
+mod pending;
+mod session;
+mod tasks;
+mod timelock;
+
+pub use self::{
+    change::apply,
+    fork::{announce_fork, cancel_fork},
+    operation::State,
+    overview::{Overview, Pending, Setting, overview},
+    parameters::{Assignment, date, format_duration},
+    pending::{cancel, execute},
+    session::{Outcome, Session},
+    tasks::{open_registration, set, set_allowed, set_guardian},
+};
