@@ -18,7 +18,7 @@ use url::Url;
 
 use super::{
     init_follower::FollowerOptions,
-    join::{AttesterOptions, Joined, ValidatorOptions},
+    join::{AttesterOptions, ValidatorOptions},
 };
 use crate::output::Output;
 
@@ -178,8 +178,8 @@ impl InitCommand {
                 let machines = options.make()?;
                 output.show(&machines, |machines: &Vec<Machine>| lines(machines))
             }
-            Self::Validator(options) => output.show(&options.make().await?, Joined::lines),
-            Self::Attester(options) => output.show(&options.make().await?, Joined::lines),
+            Self::Validator(options) => options.run(output).await,
+            Self::Attester(options) => options.run(output).await,
             Self::Follower(options) => options.run(output).await,
             Self::Contracts { dir, l1_rpc } => {
                 let contracts = ande_devnet::launch_testnet(&dir, l1_rpc.as_str(), &note).await?;

@@ -1,37 +1,43 @@
-//! The configuration file of a node.
+//! The self-contained `node.toml` of a generated network: a devnet, a testnet or a cluster.
 
-use std::{fmt::Write as _, time::Duration};
+use std::time::Duration;
 
 use alloy::primitives::Address;
 use ande_config::{Mode, RawConfig};
-use ande_keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_l1::{Timing, TimingError, check_timing};
 use ande_primitives::NodeId;
 
+use super::node_toml::NodeToml;
 use crate::{fees::Fees, genesis::Executor};
 
 /// Name of the file.
 pub const CONFIG_FILE: &str = "node.toml";
 
-/// The blob proofs for an anvil L1, which are cheaper to compute.
-const BLOB_FORM: &str = "blob_form = \"eip4844\"\n";
-
 /// The settings that differ between nodes: name, files and addresses.
+#[derive(Debug)]
 pub struct ConfigFile<'a> {
     /// First line of the file, without the comment sign.
     pub header: &'a str,
+    /// Name of the node in logs and metrics.
     pub name: &'a str,
+    /// Path of the data directory.
     pub data_dir: &'a str,
+    /// Path of the genesis file, which only the EVM executor reads.
     pub genesis: &'a str,
     /// Key directory with a trailing slash, or empty for the configuration's directory. `None` for
     /// a follower.
     pub keys: Option<&'a str>,
     /// Path of the slashing protection file; `None` puts it beside the key.
     pub guard: Option<&'a str>,
+    /// Listen address of the consensus port.
     pub p2p_listen: &'a str,
+    /// Address at which the other nodes reach the consensus port.
     pub p2p_advertise: &'a str,
+    /// Listen address of JSON-RPC over HTTP.
     pub rpc: &'a str,
+    /// Listen address of JSON-RPC over WebSocket.
     pub ws: &'a str,
+    /// Listen address of the metrics and the status.
     pub ops: &'a str,
     /// Path of the admin token; with `None`, the node generates its own.
     pub admin_token: Option<&'a str>,
@@ -42,10 +48,15 @@ pub struct ConfigFile<'a> {
 /// The chain settings in a node's configuration.
 #[derive(Clone, Debug)]
 pub struct ChainConfig {
+    /// The source of the validator set.
     pub validators: Validators,
+    /// Chain ID of the rollup.
     pub l2_chain_id: u64,
+    /// The executor of blocks.
     pub executor: Executor,
+    /// The fee policy; `None` keeps the defaults.
     pub fees: Option<Fees>,
+    /// Time between blocks under load.
     pub block_time_ms: u64,
 }
 
@@ -107,10 +118,15 @@ impl NodeSettings {
 pub enum Validators {
     /// The contracts on the L1.
     Contract {
+        /// Consensus mode.
         mode: Mode,
+        /// L1 JSON-RPC endpoint.
         l1_url: String,
+        /// Chain ID of L1.
         l1_chain_id: u64,
+        /// Address of `AndeConsensus`.
         consensus: Address,
+        /// Address of `AndeSequencerCoordinator`.
         coordinator: Address,
     },
     /// The file itself.
@@ -120,6 +136,7 @@ pub enum Validators {
 /// The nodes of a chain without an L1.
 #[derive(Clone, Debug)]
 pub struct Members {
+    /// Consensus mode.
     pub mode: Mode,
     /// Blocks of one leader, where the mode limits them.
     pub rotation: u32,
@@ -127,143 +144,87 @@ pub struct Members {
     pub nodes: Vec<(Address, NodeId, String)>,
 }
 
-impl Members {
-    /// `[[cluster]]`
-    fn section(&self) -> String {
-        let mut text = "[[cluster]]\n".to_owned();
-        if self.mode.has_rotation() {
-            let _ = writeln!(text, "rotation_interval = {}", self.rotation);
-        }
-        text.push_str("members = [\n");
-        for (signer, node_id, endpoint) in &self.nodes {
-            let _ = writeln!(
-                text,
-                "    {{ signer = \"{signer}\", node_id = \"{node_id}\", endpoint = \"{endpoint}\" }},"
-            );
-        }
-        text.push_str("]\n");
-        text
-    }
-}
-
 impl ConfigFile<'_> {
     /// Renders the configuration file.
     pub fn text(&self, chain: &ChainConfig, settings: &NodeSettings) -> String {
-        let (mode, validators) = match &chain.validators {
-            Validators::Contract { mode, l1_url, l1_chain_id, consensus, coordinator } => {
-                let l1 = format!(
-                    "[l1]\nrpc_urls = [\"{l1_url}\"]\nchain_id = {l1_chain_id}\n\
-                     consensus = \"{consensus}\"\ncoordinator = \"{coordinator}\"\n"
-                );
-                (*mode, l1 + &settlement_settings(settings))
+        let (Validators::Contract { mode, .. } | Validators::Configured(Members { mode, .. })) =
+            &chain.validators;
+        let mut toml = NodeToml::new(self.header);
+        toml.set("mode", mode.name());
+        toml.set("data_dir", self.data_dir);
+        toml.set("name", self.name);
+        toml.set_chain(chain.l2_chain_id, chain.block_time_ms, settings.heartbeat.as_millis());
+        toml.set("chain.executor", chain.executor.name());
+        if chain.executor == Executor::Evm {
+            toml.set("chain.genesis", self.genesis);
+        }
+        if let Some(dir) = self.keys {
+            toml.set_keys(dir);
+            if let Some(guard) = self.guard {
+                toml.set("keys.guard", guard);
             }
-            Validators::Configured(members) => (members.mode, members.section()),
-        };
-        let mode = mode.name();
+        }
+        match &chain.validators {
+            Validators::Contract { l1_url, l1_chain_id, consensus, coordinator, .. } => {
+                toml.set_list("l1.rpc_urls", &[l1_url]);
+                toml.set_contracts(*l1_chain_id, *consensus, *coordinator);
+                set_settlement(&mut toml, settings);
+            }
+            Validators::Configured(Members { rotation, nodes, .. }) => {
+                toml.set_cluster(mode.has_rotation().then_some(*rotation), nodes);
+            }
+        }
+        toml.set("p2p.listen", self.p2p_listen);
+        toml.set("p2p.advertise", self.p2p_advertise);
+        toml.set("rpc.listen", self.rpc);
+        toml.set("rpc.ws_listen", self.ws);
+        if let Some(dir) = &settings.portal_dir {
+            toml.set("rpc.portal_dir", dir);
+        }
+        if chain.fees == Some(Fees::Free) {
+            toml.set("rpc.default_tip", 0);
+        }
+        toml.set("ops.listen", self.ops);
+        if let Some(file) = self.admin_token {
+            toml.set("ops.admin_token_file", file);
+        }
         // A public chain requires the tip that nodes suggest by default, so wallets need no setting.
         let usual_tip = self.is_public.then(|| RawConfig::default().rpc.default_tip);
-        let min_tip = chain.fees.and_then(Fees::min_tip).or(usual_tip);
-        format!(
-            r#"# {header}
-mode = "{mode}"
-data_dir = "{data_dir}"
-name = "{name}"
-
-[chain]
-l2_chain_id = {l2_chain_id}
-block_time_ms = {block_time}
-heartbeat_ms = {heartbeat}
-executor = "{executor}"
-{genesis}
-{keys}{validators}
-[p2p]
-listen = "{p2p_listen}"
-advertise = "{p2p_advertise}"
-
-[rpc]
-listen = "{rpc}"
-ws_listen = "{ws}"
-{portal_dir}{default_tip}
-[ops]
-listen = "{ops}"
-{admin_token}
-{pool_section}{consensus_section}[log]
-filter = "{log}"
-
-[shutdown]
-drain_ms = {drain}
-"#,
-            header = self.header,
-            data_dir = self.data_dir,
-            name = self.name,
-            l2_chain_id = chain.l2_chain_id,
-            block_time = chain.block_time_ms,
-            heartbeat = ms(settings.heartbeat),
-            executor = chain.executor.name(),
-            genesis = match chain.executor {
-                Executor::Evm => format!("genesis = \"{}\"\n", self.genesis),
-                Executor::None => String::new(),
-            },
-            keys = self.keys.map_or_else(String::new, |dir| self.keys_section(dir)),
-            p2p_listen = self.p2p_listen,
-            p2p_advertise = self.p2p_advertise,
-            rpc = self.rpc,
-            ws = self.ws,
-            ops = self.ops,
-            admin_token = self
-                .admin_token
-                .map_or_else(String::new, |file| format!("admin_token_file = \"{file}\"\n")),
-            portal_dir = (settings.portal_dir.as_ref())
-                .map_or_else(String::new, |dir| format!("portal_dir = \"{dir}\"\n")),
-            default_tip = if chain.fees == Some(Fees::Free) { "default_tip = 0\n" } else { "" },
-            pool_section =
-                min_tip.map_or_else(String::new, |tip| format!("[pool]\nmin_tip = {tip}\n\n")),
-            consensus_section = settings.propose_timeout.map_or_else(String::new, |timeout| {
-                format!("[consensus]\npropose_timeout_ms = {}\n\n", ms(timeout))
-            }),
-            log = settings.log,
-            drain = ms(settings.drain),
-        )
+        if let Some(tip) = chain.fees.and_then(Fees::min_tip).or(usual_tip) {
+            toml.set_number("pool.min_tip", tip);
+        }
+        if let Some(timeout) = settings.propose_timeout {
+            toml.set_number("consensus.propose_timeout_ms", timeout.as_millis());
+        }
+        toml.set("log.filter", &settings.log);
+        toml.set_number("shutdown.drain_ms", settings.drain.as_millis());
+        toml.to_string()
     }
 }
 
-impl ConfigFile<'_> {
-    fn keys_section(&self, dir: &str) -> String {
-        let guard = self.guard.map_or_else(String::new, |guard| format!("guard = \"{guard}\"\n"));
-        format!(
-            "[keys]\nvalidator = \"{dir}{VALIDATOR_KEY_FILE}\"\nnode = \"{dir}{NODE_KEY_FILE}\"\n{guard}\n"
-        )
+/// Sets how a node follows L1 and posts batches.
+fn set_settlement(toml: &mut NodeToml, settings: &NodeSettings) {
+    toml.set("l1.finality", "finalized");
+    toml.set_number("l1.poll_interval_ms", settings.l1_poll_interval.as_millis());
+    toml.set_number("l1.idle_interval_ms", settings.l1_poll_interval.as_millis());
+    toml.set_number("batcher.interval_ms", settings.batch_interval.as_millis());
+    toml.set_number("batcher.takeover_ms", settings.takeover.as_millis());
+    if let Some(url) = &settings.celestia {
+        toml.set("batcher.data", "celestia");
+        toml.set("celestia.url", url);
+        return;
     }
+    if let Some(bytes) = settings.max_calldata_bytes {
+        toml.set_number("batcher.max_calldata_bytes", bytes as u64);
+        toml.explain("batcher.max_calldata_bytes", "Small batches go in calldata, which L1 keeps.");
+    }
+    // anvil accepts these blob proofs, which are cheaper to compute.
+    toml.set("batcher.blob_form", "eip4844");
 }
 
-fn ms(duration: Duration) -> u128 {
-    duration.as_millis()
-}
-
-/// The rest of `[l1]`, `[batcher]`, and `[celestia]` where batches go there.
-fn settlement_settings(settings: &NodeSettings) -> String {
-    format!(
-        r#"finality = "finalized"
-poll_interval_ms = {poll}
-idle_interval_ms = {poll}
-
-[batcher]
-interval_ms = {batch}
-takeover_ms = {takeover}
-{data}"#,
-        poll = ms(settings.l1_poll_interval),
-        batch = ms(settings.batch_interval),
-        takeover = ms(settings.takeover),
-        data = match &settings.celestia {
-            Some(url) => format!("data = \"celestia\"\n\n[celestia]\nurl = \"{url}\"\n"),
-            None => settings.max_calldata_bytes.map_or_else(String::new, |bytes| {
-                format!("# Small batches go in calldata, which L1 keeps.\nmax_calldata_bytes = {bytes}\n")
-            }) + BLOB_FORM,
-        },
-    )
-}
-
-/// Renders the section that makes a follower an attester.
+/// Renders the section that makes a follower an attester, for the end of its file.
 pub fn attester_section(key_file: &str) -> String {
-    format!("\n[attester]\nkey = \"{key_file}\"\n")
+    let mut toml = NodeToml::default();
+    toml.set("attester.key", key_file);
+    format!("\n{toml}")
 }

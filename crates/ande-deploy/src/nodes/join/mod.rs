@@ -1,8 +1,9 @@
-//! `ande init validator | follower | attester --network`: sets up a node from a network file.
+//! Sets up the directory of a validator, follower or attester of a chain that settles on L1.
 
-mod node_toml;
-mod options;
+mod config;
 mod report;
+mod role;
+mod running_node;
 mod source;
 mod state_file;
 
@@ -14,43 +15,61 @@ use std::{
 };
 
 use alloy::primitives::Address;
+use ande_client::text::note;
 use ande_config::{NetworkFile, NodeConfig, Overrides, RawData};
 use ande_keys::{ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use eyre::{Context as _, Result, bail, ensure};
 
-use self::{node_toml::node_toml, report::Keys};
-pub(crate) use self::{
-    node_toml::urls,
-    options::{AttesterOptions, Endpoints, Role, ValidatorOptions},
-    report::Joined,
+pub use self::{
+    report::{Joined, Keys, NextStep},
+    role::{Endpoints, POSTER_KEY_FILE, Role, Validator, parse_endpoint},
+    running_node::RunningNode,
     source::Source,
 };
-use ande_client::text::note;
+use super::{
+    node_config::CONFIG_FILE,
+    start_check::{StartProblem, start_problem},
+};
+use crate::genesis::GENESIS_FILE;
 
-use crate::deployment::{StartProblem, start_problem};
+/// The node to set up, and where its chain's description comes from.
+#[derive(Debug)]
+pub enum NewNode {
+    /// A node of any role, from a network file.
+    FromNetworkFile(Source, Role),
+    /// A follower, from a node of its chain.
+    FromNode(RunningNode),
+}
 
-const CONFIG_FILE: &str = "node.toml";
-const POSTER_KEY_FILE: &str = "poster.key";
-
-/// Writes the directory of a node: a copy of the network file, the keys and `node.toml`.
+/// Writes the directory of a node: a copy of the network file or of the genesis, the keys and
+/// `node.toml`.
 ///
 /// `node.toml` appears last, and no file is ever replaced. A run that failed can therefore be
-/// repeated, and a repeated run only prints the result again.
-pub(crate) async fn join(
-    source: &Source,
-    role: &Role,
-    endpoints: &Endpoints,
-    dir: &Path,
-) -> Result<Joined> {
-    let text = source.read().await?;
-    let network = NetworkFile::parse(&text).wrap_err_with(|| format!("cannot use {source}"))?;
-    ensure!(
-        network.settings.batch_data != RawData::Celestia || endpoints.celestia_url.is_some(),
-        "this network publishes its batches on Celestia: pass --celestia-url"
-    );
-    let file = dir.join(CONFIG_FILE);
-    let config_text = node_toml(&network, role, endpoints)?;
-    let copy = dir.join(NetworkFile::NAME);
+/// repeated, and a repeated run only returns the result again.
+///
+/// # Errors
+/// The chain's description is unreadable or does not fit L1, or `dir` has files with other content.
+pub async fn join(node: &NewNode, endpoints: &Endpoints, dir: &Path) -> Result<Joined> {
+    let (role, network, (copy, text), config_text) = match node {
+        NewNode::FromNetworkFile(source, role) => {
+            let text = source.read().await?;
+            let network =
+                NetworkFile::parse(&text).wrap_err_with(|| format!("cannot use {source}"))?;
+            ensure!(
+                network.settings.batch_data != RawData::Celestia
+                    || endpoints.celestia_url.is_some(),
+                "this network publishes its batches on Celestia: pass --celestia-url"
+            );
+            let config = config::with_network_file(&network, role, endpoints)?;
+            (role, Some(network), (NetworkFile::NAME, text), config)
+        }
+        NewNode::FromNode(node) => {
+            let supplied = node.read(endpoints).await?;
+            let config = config::with_supplied(&supplied, node.finality_depth, endpoints)?;
+            (&Role::Follower, None, (GENESIS_FILE, supplied.genesis), config)
+        }
+    };
+    let (file, copy) = (dir.join(CONFIG_FILE), dir.join(copy));
     ensure_absent_or_equal(&file, &config_text)?;
     ensure_absent_or_equal(&copy, &text)?;
 
@@ -62,10 +81,20 @@ pub(crate) async fn join(
     let unchecked = file.with_extension("toml.new");
     draft.files.push(unchecked.clone());
     write_config(&unchecked, &config_text)?;
-    let config = ande_config::load(&unchecked, &Overrides::default())?;
-    check(&config).await?;
-    state_file::fetch(source, &config, dir).await?;
-    let joined = Joined::new(&network, &config, role, keys(role, dir)?, file.clone()).await?;
+    let loaded = ande_config::load(&unchecked, &Overrides::default());
+    let config = match node {
+        NewNode::FromNetworkFile(source, _) => {
+            let config = loaded?;
+            check(&config).await?;
+            state_file::fetch(source, &config, dir).await?;
+            config
+        }
+        NewNode::FromNode(_) => {
+            loaded.wrap_err("the node's responses do not give a valid configuration")?
+        }
+    };
+    let keys = keys(role, dir)?;
+    let joined = Joined::new(network.as_ref(), &config, role, keys, file.clone()).await?;
     fs::rename(&unchecked, &file).wrap_err_with(|| format!("cannot write {}", file.display()))?;
     draft.keep();
 
@@ -74,7 +103,7 @@ pub(crate) async fn join(
 }
 
 /// Writes a configuration that only its owner can read, because L1 endpoints contain API keys.
-pub(crate) fn write_config(file: &Path, text: &str) -> Result<()> {
+fn write_config(file: &Path, text: &str) -> Result<()> {
     // A file that an interrupted run left would keep its mode.
     let _ = fs::remove_file(file);
     let created = fs::File::options().write(true).create_new(true).mode(0o600).open(file);

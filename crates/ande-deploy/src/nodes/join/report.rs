@@ -1,16 +1,12 @@
 //! The result of setting up a node: its addresses, and the operator's next steps.
 
-use std::{fmt::Write as _, path::PathBuf};
+use std::path::PathBuf;
 
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256, U256},
 };
-use ande_client::{
-    amount::format_tokens,
-    send::quoted,
-    text::{note, plain},
-};
+use ande_client::{amount::format_tokens, send::quoted, text::note};
 use ande_config::{NetworkFile, NodeConfig};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus};
 use ande_l1::L1Client;
@@ -19,42 +15,58 @@ use eyre::{ContextCompat as _, Result};
 use serde::Serialize;
 use url::Url;
 
-use super::Role;
+use super::role::Role;
 
 /// The public parts of a node's keys.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Keys {
-    pub(super) validator: Option<Address>,
-    pub(super) node: Option<NodeId>,
-    pub(super) poster: Option<Address>,
-    pub(super) attester: Option<Address>,
+pub struct Keys {
+    /// Address of the voting key.
+    pub validator: Option<Address>,
+    /// Identity on the peer network.
+    pub node: Option<NodeId>,
+    /// Address of the key that pays for posting batches.
+    pub poster: Option<Address>,
+    /// Address of the key that signs withdrawal roots.
+    pub attester: Option<Address>,
 }
 
-/// Result of setting up a node from a network file.
+/// Result of setting up a node.
 #[derive(Debug, Serialize)]
-pub(crate) struct Joined {
-    config: PathBuf,
-    network: String,
-    l2_chain_id: u64,
-    l1_chain_id: u64,
-    genesis_hash: B256,
-    consensus: Address,
-    coordinator: Address,
+pub struct Joined {
+    /// Path of `node.toml`.
+    pub config: PathBuf,
+    /// Name of the network, which only a network file has.
+    pub network: Option<String>,
+    /// Chain ID of the rollup.
+    pub l2_chain_id: u64,
+    /// Chain ID of L1.
+    pub l1_chain_id: u64,
+    /// Hash of the rollup's genesis block, if a network file names it.
+    pub genesis_hash: Option<B256>,
+    /// Address of `AndeConsensus`.
+    pub consensus: Address,
+    /// Address of `AndeSequencerCoordinator`.
+    pub coordinator: Address,
+    /// The keys that the node's role needs.
     #[serde(flatten)]
-    keys: Keys,
-    next: Vec<NextStep>,
+    pub keys: Keys,
+    /// What the operator does next, in order.
+    pub next: Vec<NextStep>,
 }
 
+/// One thing that the operator must do.
 #[derive(Debug, Serialize)]
-struct NextStep {
-    what: String,
-    command: Option<String>,
+pub struct NextStep {
+    /// The instruction.
+    pub what: String,
+    /// The command that carries it out, if there is one.
+    pub command: Option<String>,
 }
 
 impl Joined {
     /// Reads from L1 what the next steps need. `file` is the final path of `config`.
     pub(super) async fn new(
-        network: &NetworkFile,
+        network: Option<&NetworkFile>,
         config: &NodeConfig,
         role: &Role,
         keys: Keys,
@@ -67,7 +79,7 @@ impl Joined {
         if let (Role::Validator(validator), Some(poster)) = (role, keys.poster) {
             next = registration(&client, l1.consensus, poster, &flag, &validator.endpoint).await?;
         }
-        if let Some(attester) = keys.attester {
+        if let (Some(network), Some(attester)) = (network, keys.attester) {
             check_committee(&client, network, attester).await?;
         }
         next.push(NextStep {
@@ -76,36 +88,15 @@ impl Joined {
         });
         Ok(Self {
             config: file,
-            network: network.name.clone(),
-            l2_chain_id: network.l2_chain_id,
-            l1_chain_id: network.l1_chain_id,
-            genesis_hash: network.genesis_hash,
+            network: network.map(|network| network.name.clone()),
+            l2_chain_id: config.chain.l2_chain_id,
+            l1_chain_id: l1.chain_id,
+            genesis_hash: network.map(|network| network.genesis_hash),
             consensus: l1.consensus,
             coordinator: l1.coordinator,
             keys,
             next,
         })
-    }
-
-    pub(crate) fn lines(&self) -> String {
-        let mut text = format!(
-            "network    {}, chain {} on L1 chain {}\nconsensus  {}\n",
-            plain(&self.network),
-            self.l2_chain_id,
-            self.l1_chain_id,
-            self.consensus
-        );
-        let Keys { validator, node, poster, attester } = &self.keys;
-        for (name, key) in [("validator", validator), ("poster", poster), ("attester", attester)] {
-            text.extend(key.map(|key| format!("{name:<10} {key}\n")));
-        }
-        text.extend(node.map(|node| format!("node       {node}\n")));
-        text.push('\n');
-        for NextStep { what, command } in &self.next {
-            let _ = writeln!(text, "{what}");
-            text.extend(command.iter().map(|command| format!("  {command}\n")));
-        }
-        text
     }
 }
 

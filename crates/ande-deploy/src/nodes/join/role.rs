@@ -1,4 +1,4 @@
-//! The command lines of the commands that set up a node.
+//! The operator's choices for a new node. The CLI parses these types from its flags.
 
 use std::path::PathBuf;
 
@@ -9,11 +9,12 @@ use clap::Args;
 use eyre::Result;
 use url::Url;
 
-use super::{Joined, Source, join};
+/// File of the posting key in a validator's directory.
+pub const POSTER_KEY_FILE: &str = "poster.key";
 
 /// The operator's own access to L1 and to Celestia, which a network file does not contain.
 #[derive(Debug, Args)]
-pub(crate) struct Endpoints {
+pub struct Endpoints {
     /// L1 JSON-RPC endpoint; repeat it for several providers, preferably three
     #[arg(
         long,
@@ -22,11 +23,11 @@ pub(crate) struct Endpoints {
         hide_env_values = true,
         required = true
     )]
-    pub(crate) l1_rpc: Vec<Url>,
+    pub(super) l1_rpc: Vec<Url>,
     /// L1 beacon node, which serves blobs; can be repeated. Validators and attesters need one if
     /// batches can use blobs
     #[arg(long, value_name = "URL")]
-    pub(crate) beacon_url: Vec<Url>,
+    pub(super) beacon_url: Vec<Url>,
     /// Your Celestia node, if the network uses Celestia for data availability
     #[arg(long, value_name = "URL", requires = "network")]
     pub(super) celestia_url: Option<Url>,
@@ -36,15 +37,22 @@ pub(crate) struct Endpoints {
 }
 
 /// The role of a node in its network.
-pub(crate) enum Role {
+#[derive(Debug)]
+pub enum Role {
+    /// Votes, proposes and posts batches.
     Validator(Validator),
+    /// Serves JSON-RPC, and does not vote.
     Follower,
-    Attester { endpoint: Option<Url> },
+    /// A follower that also signs the bridge's withdrawal roots.
+    Attester {
+        /// Public URL of the node's JSON-RPC port.
+        endpoint: Option<Url>,
+    },
 }
 
 /// The settings that only a validator has.
 #[derive(Debug, Args)]
-pub(crate) struct Validator {
+pub struct Validator {
     /// Public URL of this node's JSON-RPC port. The node listens on the port of an http:// URL; for
     /// any other URL it listens on 127.0.0.1:8545, behind your proxy
     #[arg(long, value_name = "URL", value_parser = parse_endpoint)]
@@ -61,51 +69,11 @@ pub(crate) struct Validator {
 }
 
 /// Accepts only the endpoints that `ande validator register` accepts.
-fn parse_endpoint(text: &str) -> Result<Url> {
+///
+/// # Errors
+/// The text is not such an endpoint.
+pub fn parse_endpoint(text: &str) -> Result<Url> {
     Backend::of("own", text, None, Trust::Operator)
         .map_err(|error| eyre::eyre!("{error}; use a URL such as http://node.example:8545"))?;
     Ok(text.parse()?)
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ValidatorOptions {
-    /// The chain's network.json, as a path or a URL
-    #[arg(long, value_name = "FILE_OR_URL")]
-    network: Source,
-    #[command(flatten)]
-    validator: Validator,
-    #[command(flatten)]
-    endpoints: Endpoints,
-    /// Output directory; created if missing
-    #[arg(long, value_name = "DIR", default_value = "validator")]
-    dir: PathBuf,
-}
-
-impl ValidatorOptions {
-    pub(crate) async fn make(self) -> Result<Joined> {
-        join(&self.network, &Role::Validator(self.validator), &self.endpoints, &self.dir).await
-    }
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct AttesterOptions {
-    /// The chain's network.json, as a path or a URL
-    #[arg(long, value_name = "FILE_OR_URL")]
-    network: Source,
-    /// Public URL of this node's JSON-RPC port, as the bridge's committee lists it. The node listens
-    /// on the port of an http:// URL [default: listen on 127.0.0.1:8545, behind your proxy]
-    #[arg(long, value_name = "URL", value_parser = parse_endpoint)]
-    endpoint: Option<Url>,
-    #[command(flatten)]
-    endpoints: Endpoints,
-    /// Output directory; created if missing
-    #[arg(long, value_name = "DIR", default_value = "attester")]
-    dir: PathBuf,
-}
-
-impl AttesterOptions {
-    pub(crate) async fn make(self) -> Result<Joined> {
-        let role = Role::Attester { endpoint: self.endpoint };
-        join(&self.network, &role, &self.endpoints, &self.dir).await
-    }
 }

@@ -12,8 +12,10 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The value of `--network`.
 #[derive(Clone, Debug)]
-pub(crate) enum Source {
+pub enum Source {
+    /// A local file.
     File(PathBuf),
+    /// An HTTP or HTTPS URL.
     Url(Url),
 }
 
@@ -37,7 +39,7 @@ impl fmt::Display for Source {
 
 impl Source {
     /// The environment variable that names the network file for `ande bridge` and `ande fees`.
-    pub(crate) const VARIABLE: &str = "NETWORK";
+    pub const VARIABLE: &str = "NETWORK";
 
     /// Returns the text of the file, without a byte order mark.
     pub(super) async fn read(&self) -> Result<String> {
@@ -49,7 +51,10 @@ impl Source {
     }
 
     /// Reads and parses the file. The genesis is not validated.
-    pub(crate) async fn parse(&self) -> Result<NetworkFile> {
+    ///
+    /// # Errors
+    /// The file cannot be read, or is not a network file.
+    pub async fn parse(&self) -> Result<NetworkFile> {
         let network = async { eyre::Ok(NetworkFile::parse(&self.read().await?)?) }.await;
         network.wrap_err_with(|| {
             format!("--network or {} is {self}, which is not a usable network file", Self::VARIABLE)

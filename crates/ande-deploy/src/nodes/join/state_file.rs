@@ -14,7 +14,7 @@ use eyre::{Context as _, Result};
 use tempfile::NamedTempFile;
 use url::Url;
 
-use super::Source;
+use super::source::Source;
 
 /// Timeout for connecting and for each read. The whole download has none, because the file can be
 /// large.
