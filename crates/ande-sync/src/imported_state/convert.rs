@@ -11,8 +11,9 @@ use ande_keys::FileError;
 
 use super::{
     DumpError,
-    dump::read_dump,
+    dump::Reader,
     file::EntryWriter,
+    json::read_dump,
     record::Record,
     sort::{Sorted, Sorter},
 };
@@ -73,14 +74,15 @@ pub(super) fn convert(
 ) -> Result<StateSummary, DumpError> {
     let mut sorter = Sorter::new(scratch, SORT_BYTES)?;
     let (mut all, mut accounts) = (0, 0);
-    read_dump(dump, expected, scratch, |line, record| {
+    let mut sink = |line, record: Record| {
         all += 1;
         accounts += u64::from(matches!(record, Record::Account(..)));
         if all % PROGRESS_RECORDS == 0 {
             on_progress(DumpProgress::Reading { accounts });
         }
         Ok(sorter.push(|out| record.encode(line, out))?)
-    })?;
+    };
+    read_dump(dump, Reader::new(expected, scratch, &mut sink))?;
     let mut writer = EntryWriter::begin(out, expected)?;
     let summary = write_sorted(sorter.finish()?, &mut writer, |done| {
         on_progress(DumpProgress::Hashing { done, all });

@@ -1,46 +1,25 @@
-//! Reads the dump formats of geth, reth and anvil. `docs/spec/formats.md` describes them.
-//!
-//! A dump is a sequence of JSON values. Each value is an account, an object with the state root or
-//! a map of accounts, or an array with rows of a reth table.
+//! Turns the accounts and rows in dumps of geth, reth and anvil into records.
+//! `docs/spec/formats.md` describes the formats.
 
-use std::{io::BufRead, path::Path};
+use std::path::Path;
 
 use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256, keccak256};
 use ande_execution::state::Account;
 
-use super::{DumpError, json::Json, record::Record, slots::Slots};
+use super::{
+    DumpError,
+    record::{MAX_CODE_BYTES, Record},
+    slots::Slots,
+};
 
 /// The start of the code of a delegated account (EIP-7702).
 pub(super) const DELEGATION: [u8; 3] = [0xef, 0x01, 0x00];
-
-/// Passes every record of a dump to `sink`, with its line. Rejects a dump that states another root
-/// than `root`. Temporary files go into `scratch`.
-pub(super) fn read_dump(
-    input: impl BufRead,
-    root: B256,
-    scratch: &Path,
-    sink: impl FnMut(u64, Record) -> Result<(), DumpError>,
-) -> Result<(), DumpError> {
-    let mut json = Json::new(input)?;
-    let mut reader = Reader { root, slots: Slots::new(scratch), sink };
-    while let Some(first) = json.peek()? {
-        match first {
-            b'{' => reader.top_object(&mut json)?,
-            b'[' => json.array(|json| reader.reth_row(json))?,
-            _ => {
-                return Err(json.error(
-                    "this is no JSON object or array. Keep log output out of the dump, and pipe a \
-                     compressed dump through its decompressor",
-                ));
-            }
-        }
-    }
-    Ok(())
-}
+/// Maximum length of a member's value: the longest code in hexadecimal.
+const MAX_VALUE_BYTES: usize = 2 + 2 * MAX_CODE_BYTES;
 
 /// The members of an account, except for its storage.
 #[derive(Default)]
-struct Members {
+pub(super) struct Members {
     address: Option<Address>,
     key: Option<B256>,
     nonce: Option<u64>,
@@ -50,37 +29,102 @@ struct Members {
     root: Option<B256>,
     /// The value of a row of reth's `HashedStorages`.
     value: Option<U256>,
-    has_storage: bool,
+    pub(super) has_storage: bool,
 }
 
-struct Reader<S> {
-    root: B256,
-    slots: Slots,
-    sink: S,
-}
+/// The description of a member's type, and the function that parses and stores its value.
+type Setter = (&'static str, fn(&mut Members, &str) -> Option<()>);
 
-impl<S: FnMut(u64, Record) -> Result<(), DumpError>> Reader<S> {
-    fn top_object<R: BufRead>(&mut self, json: &mut Json<R>) -> Result<(), DumpError> {
-        let (line, mut members) = (json.line(), Members::default());
-        json.object(|json, name| match name {
-            "accounts" => {
-                self.check_root(line, members.root)?;
-                json.object(|json, name| self.named_account(json, name))
+impl Members {
+    /// Starts the account that has this name in a map of accounts.
+    pub(super) fn named(name: &str) -> Result<Self, &'static str> {
+        // geth writes `pre(KEY)` for an unknown address, and repeats the key in the account.
+        let address = (!name.starts_with("pre(")).then(|| name.parse()).transpose();
+        let address = address.map_err(|_| "an account's name is no address")?;
+        Ok(Self { address, ..Self::default() })
+    }
+
+    /// Returns `None` for a member that the import does not use.
+    pub(super) fn setter(name: &str) -> Option<Setter> {
+        const HASH: &str = "a hash of 32 bytes";
+        const NUMBER: &str = "a whole number below 2^256";
+        let setter: Setter = match name {
+            "address" => ("an address", |to, text| put(&mut to.address, text.parse().ok()?)),
+            "delegated_address" => ("an address", |to, text| {
+                let address: Address = text.parse().ok()?;
+                put(&mut to.code, [&DELEGATION[..], &address[..]].concat().into())
+            }),
+            "key" => (HASH, |to, text| put(&mut to.key, text.parse().ok()?)),
+            "root" => (HASH, |to, text| put(&mut to.root, text.parse().ok()?)),
+            "codeHash" | "bytecode_hash" => {
+                (HASH, |to, text| put(&mut to.code_hash, text.parse().ok()?))
             }
-            // The response of `debug_dumpBlock` or `debug_accountRange`.
-            "result" => self.top_object(json),
-            _ => self.member(json, name, &mut members),
-        })?;
+            "balance" => (NUMBER, |to, text| put(&mut to.balance, number(text)?)),
+            "value" => (NUMBER, |to, text| put(&mut to.value, number(text)?)),
+            "nonce" => ("a whole number below 2^64", |to, text| {
+                put(&mut to.nonce, number(text)?.try_into().ok()?)
+            }),
+            "code" | "bytecode" => {
+                ("hexadecimal", |to, text| put(&mut to.code, text.parse().ok()?))
+            }
+            // revm pads the code that it has analysed.
+            "original_len" => ("a length", |to, text| {
+                let length = text.parse().ok()?;
+                to.code.iter_mut().for_each(|code| code.0.truncate(length));
+                Some(())
+            }),
+            _ => return None,
+        };
+        Some(setter)
+    }
+
+    pub(super) fn set(
+        &mut self,
+        name: &str,
+        (kind, set): Setter,
+        text: &str,
+    ) -> Result<(), String> {
+        if text.len() > MAX_VALUE_BYTES {
+            return Err(format!("a value is longer than {MAX_VALUE_BYTES} bytes"));
+        }
+        set(self, text).ok_or_else(|| format!("{name} is not {kind}"))
+    }
+}
+
+fn put<T>(member: &mut Option<T>, value: T) -> Option<()> {
+    *member = Some(value);
+    Some(())
+}
+
+/// Receives each record with its line.
+type Sink<'a> = &'a mut dyn FnMut(u64, Record) -> Result<(), DumpError>;
+
+pub(super) struct Reader<'a> {
+    root: B256,
+    /// The storage of the account that is being read.
+    pub(super) slots: Slots,
+    sink: Sink<'a>,
+}
+
+impl<'a> Reader<'a> {
+    /// The reader rejects a dump that states another root than `root`. Temporary files go into
+    /// `scratch`.
+    pub(super) fn new(root: B256, scratch: &Path, sink: Sink<'a>) -> Self {
+        Self { root, slots: Slots::new(scratch), sink }
+    }
+
+    /// Handles an outermost object, which is an account or may state the root.
+    pub(super) fn top_object(&mut self, line: u64, members: Members) -> Result<(), DumpError> {
         let Members { address, key, nonce, balance, has_storage, .. } = members;
         if address.is_some() || key.is_some() || nonce.is_some() || balance.is_some() || has_storage
         {
             return self.account(line, members);
         }
-        self.check_root(line, members.root)
+        self.check_root(line, &members)
     }
 
-    fn check_root(&self, line: u64, stated: Option<B256>) -> Result<(), DumpError> {
-        let Some(stated) = stated.filter(|stated| *stated != self.root) else { return Ok(()) };
+    pub(super) fn check_root(&self, line: u64, top: &Members) -> Result<(), DumpError> {
+        let Some(stated) = top.root.filter(|stated| *stated != self.root) else { return Ok(()) };
         let problem = format!(
             "the dump is of the state {stated}, but the old chain's block has {}: dump the state \
              of that block, or name the block that was dumped",
@@ -89,30 +133,13 @@ impl<S: FnMut(u64, Record) -> Result<(), DumpError>> Reader<S> {
         Err(DumpError::at(line, problem))
     }
 
-    fn named_account<R: BufRead>(
+    /// Handles a row of the table `HashedAccounts`, `HashedStorages` or `Bytecodes`.
+    pub(super) fn reth_row(
         &mut self,
-        json: &mut Json<R>,
-        name: &str,
+        line: u64,
+        key: B256,
+        members: Members,
     ) -> Result<(), DumpError> {
-        let (line, mut members) = (json.line(), Members::default());
-        // geth writes `pre(KEY)` for an unknown address, and repeats the key in the account.
-        if !name.starts_with("pre(") {
-            let address =
-                name.parse().map_err(|_| json.error("an account's name is no address"))?;
-            members.address = Some(address);
-        }
-        json.object(|json, name| self.member(json, name, &mut members))?;
-        self.account(line, members)
-    }
-
-    /// Reads `[KEY, VALUE]` of the table `HashedAccounts`, `HashedStorages` or `Bytecodes`.
-    fn reth_row<R: BufRead>(&mut self, json: &mut Json<R>) -> Result<(), DumpError> {
-        json.expect(b'[')?;
-        let (line, mut members) = (json.line(), Members::default());
-        let key = json.parse("the key of a row", "a hash of 32 bytes", hash)?;
-        json.expect(b',')?;
-        json.object(|json, name| self.member(json, name, &mut members))?;
-        json.expect(b']')?;
         match members {
             Members { balance: Some(_), .. } => {
                 self.account(line, Members { key: Some(key), ..members })
@@ -124,59 +151,14 @@ impl<S: FnMut(u64, Record) -> Result<(), DumpError>> Reader<S> {
             Members { code: Some(code), has_storage: false, .. } => {
                 (self.sink)(line, Record::code(code))
             }
-            _ => Err(json.error("this is no row of HashedAccounts, HashedStorages or Bytecodes")),
+            _ => Err(DumpError::at(
+                line,
+                "this is no row of HashedAccounts, HashedStorages or Bytecodes",
+            )),
         }
     }
 
-    fn member<R: BufRead>(
-        &mut self,
-        json: &mut Json<R>,
-        name: &str,
-        members: &mut Members,
-    ) -> Result<(), DumpError> {
-        const HASH: &str = "a hash of 32 bytes";
-        const NUMBER: &str = "a whole number below 2^256";
-        if json.null()? {
-            return Ok(());
-        }
-        match name {
-            "address" | "delegated_address" => {
-                let address: Address = json.parse(name, "an address", |it| it.parse().ok())?;
-                match name {
-                    "address" => members.address = Some(address),
-                    _ => members.code = Some([&DELEGATION[..], &address[..]].concat().into()),
-                }
-            }
-            "key" => members.key = Some(json.parse(name, HASH, hash)?),
-            "root" => members.root = Some(json.parse(name, HASH, hash)?),
-            "codeHash" | "bytecode_hash" => members.code_hash = Some(json.parse(name, HASH, hash)?),
-            "balance" => members.balance = Some(json.parse(name, NUMBER, number)?),
-            "value" => members.value = Some(json.parse(name, NUMBER, number)?),
-            "nonce" => {
-                let nonce = |text: &str| number(text)?.try_into().ok();
-                members.nonce = Some(json.parse(name, "a whole number below 2^64", nonce)?);
-            }
-            "code" | "bytecode" => {
-                members.code = Some(json.parse(name, "hexadecimal", |it| it.parse().ok())?);
-            }
-            // revm pads the code that it has analysed.
-            "original_len" => {
-                let length = json.parse(name, "a length", |text| text.parse().ok())?;
-                members.code.iter_mut().for_each(|code| code.0.truncate(length));
-            }
-            "LegacyAnalyzed" | "Eip7702" => {
-                json.object(|json, name| self.member(json, name, members))?;
-            }
-            "storage" => {
-                members.has_storage = true;
-                json.object(|json, key| self.slots.read(json, key))?;
-            }
-            _ => json.skip()?,
-        }
-        Ok(())
-    }
-
-    fn account(&mut self, line: u64, members: Members) -> Result<(), DumpError> {
+    pub(super) fn account(&mut self, line: u64, members: Members) -> Result<(), DumpError> {
         let wrong = |problem| DumpError::at(line, problem);
         let key = match (members.address.map(keccak256), members.key) {
             (Some(hashed), Some(key)) if hashed != key => {
@@ -219,10 +201,6 @@ impl<S: FnMut(u64, Record) -> Result<(), DumpError>> Reader<S> {
         })?;
         (self.sink)(line, Record::Account(key, account, members.root))
     }
-}
-
-fn hash(text: &str) -> Option<B256> {
-    text.parse().ok()
 }
 
 /// Parses a decimal number, or a hexadecimal one with `0x`.

@@ -1,188 +1,222 @@
-//! A pull parser for a sequence of JSON values, with constant memory and line numbers.
+//! Streams the JSON of a dump into a [`Reader`], one scalar at a time.
 //!
-//! `serde_json` cannot limit the length of a string, and tells the line only of a syntax error.
+//! A dump is a sequence of JSON values. Each value is an account, an object with the state root or
+//! a map of accounts, or an array with rows of a reth table.
 
-use std::io::BufRead;
+use std::{
+    cell::Cell,
+    fmt,
+    io::{self, BufRead, Read},
+};
 
-use super::{DumpError, record::MAX_CODE_BYTES};
+use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde_json::{error::Category, value::RawValue};
 
-/// Maximum length of a string or number: the longest code in hexadecimal.
-const MAX_TOKEN_BYTES: usize = 2 + 2 * MAX_CODE_BYTES;
-/// Maximum nesting of objects and arrays.
-const MAX_DEPTH: usize = 128;
+use super::{
+    DumpError,
+    dump::{Members, Reader},
+};
+
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 
-pub(super) struct Json<R> {
-    input: R,
-    line: u64,
-    depth: usize,
-    token: Vec<u8>,
+/// Passes all values of a dump to `reader`.
+pub(super) fn read_dump(mut input: impl BufRead, reader: Reader<'_>) -> Result<(), DumpError> {
+    if input.fill_buf().map_err(DumpError::Read)?.starts_with(BYTE_ORDER_MARK) {
+        input.consume(BYTE_ORDER_MARK.len());
+    }
+    let last = Cell::new((1, 0));
+    let mut json = serde_json::Deserializer::from_reader(Tracked { input, last: &last });
+    let mut stream = Stream { reader, last: &last, failure: None };
+    // `end` fails at the first byte of another value, and does not consume that byte.
+    while let Err(error) = json.end() {
+        let result = match last.get() {
+            _ if error.is_io() => Err(error),
+            (_, b'{') => stream.expect(Shape::Top).deserialize(&mut json),
+            (_, b'[') => stream.expect(Shape::Table).deserialize(&mut json),
+            _ => Err(Error::custom(
+                "this is no JSON object or array. Keep log output out of the dump, and pipe a \
+                 compressed dump through its decompressor",
+            )),
+        };
+        result.map_err(|error| stream.explain(error))?;
+    }
+    Ok(())
 }
 
-impl<R: BufRead> Json<R> {
-    pub(super) fn new(mut input: R) -> Result<Self, DumpError> {
-        if input.fill_buf().map_err(DumpError::Read)?.starts_with(BYTE_ORDER_MARK) {
-            input.consume(BYTE_ORDER_MARK.len());
+/// Tracks the line, which `serde_json` reports only in errors. `serde_json` reads single bytes, so
+/// the last byte is the parser's position.
+struct Tracked<'a, R> {
+    input: R,
+    /// The line and the value of the last byte.
+    last: &'a Cell<(u64, u8)>,
+}
+
+impl<R: Read> Read for Tracked<'_, R> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        let length = self.input.read(buffer)?;
+        for byte in &buffer[..length] {
+            let (line, previous) = self.last.get();
+            self.last.set((line + u64::from(previous == b'\n'), *byte));
         }
-        Ok(Self { input, line: 1, depth: 0, token: Vec::new() })
+        Ok(length)
+    }
+}
+
+struct Stream<'r, 'p> {
+    reader: Reader<'r>,
+    last: &'p Cell<(u64, u8)>,
+    /// The reader's error, which a serde error cannot carry.
+    failure: Option<DumpError>,
+}
+
+impl<'r, 'p> Stream<'r, 'p> {
+    fn line(&self) -> u64 {
+        self.last.get().0
     }
 
-    pub(super) const fn line(&self) -> u64 {
-        self.line
+    fn expect<'a>(&'a mut self, shape: Shape<'a>) -> Expected<'a, 'r, 'p> {
+        Expected(self, shape)
     }
 
-    /// Returns an error at the current line.
-    pub(super) fn error(&self, problem: impl Into<String>) -> DumpError {
-        DumpError::at(self.line, problem)
-    }
-
-    /// Skips white space, and returns the next byte or `None` at the end of the input.
-    pub(super) fn peek(&mut self) -> Result<Option<u8>, DumpError> {
-        loop {
-            match self.input.fill_buf().map_err(DumpError::Read)?.first() {
-                Some(b'\n') => self.line += 1,
-                Some(b' ' | b'\t' | b'\r') => {}
-                next => return Ok(next.copied()),
-            }
-            self.input.consume(1);
-        }
-    }
-
-    /// Reads an object. `member` gets each name, and must read its value.
-    pub(super) fn object(
+    /// Calls the reader, and stops the parser if the reader fails.
+    fn call<T, E: Error>(
         &mut self,
-        mut member: impl FnMut(&mut Self, &str) -> Result<(), DumpError>,
-    ) -> Result<(), DumpError> {
-        let mut name = String::new();
-        self.items(*b"{}", |json| {
-            json.scalar()?.clone_into(&mut name);
-            json.expect(b':')?;
-            member(json, &name)
+        call: impl FnOnce(&mut Reader<'r>) -> Result<T, DumpError>,
+    ) -> Result<T, E> {
+        call(&mut self.reader).map_err(|failure| {
+            self.failure = Some(failure);
+            E::custom("the reader has failed")
         })
     }
 
-    /// Reads an array. `item` must read one value.
-    pub(super) fn array(
+    fn explain(&mut self, error: serde_json::Error) -> DumpError {
+        let problem = match error.classify() {
+            Category::Io => return DumpError::Read(error.into()),
+            Category::Eof => {
+                "the dump ends in the middle of an entry; make or copy it again".into()
+            }
+            Category::Syntax | Category::Data => error.to_string(),
+        };
+        let position = format!(" at line {} column {}", error.line(), error.column());
+        let failure = self.failure.take();
+        failure.unwrap_or_else(|| DumpError::at(self.line(), problem.trim_end_matches(&position)))
+    }
+
+    /// Reads the value of an account's member `name`.
+    fn member<'de, A: MapAccess<'de>>(
         &mut self,
-        item: impl FnMut(&mut Self) -> Result<(), DumpError>,
-    ) -> Result<(), DumpError> {
-        self.items(*b"[]", item)
-    }
-
-    /// Reads any value and drops it.
-    pub(super) fn skip(&mut self) -> Result<(), DumpError> {
-        match self.peek()? {
-            Some(b'{') => self.object(|json, _| json.skip()),
-            Some(b'[') => self.array(Self::skip),
-            _ => self.scalar().map(drop),
-        }
-    }
-
-    /// Reads `null` if that is the next value.
-    pub(super) fn null(&mut self) -> Result<bool, DumpError> {
-        match self.peek()? {
-            Some(b'n') if self.scalar()? == "null" => Ok(true),
-            Some(b'n') => Err(self.error("expected a value")),
-            _ => Ok(false),
-        }
-    }
-
-    /// Reads a scalar with `parse`. For the error, `what` names the value and `kind` its type.
-    pub(super) fn parse<T>(
-        &mut self,
-        what: &str,
-        kind: &str,
-        parse: impl FnOnce(&str) -> Option<T>,
-    ) -> Result<T, DumpError> {
-        parse(self.scalar()?).ok_or_else(|| self.error(format!("{what} is not {kind}")))
-    }
-
-    /// Reads a string, a number or a literal as text. Escapes stay as they are, because no value
-    /// that is used has any.
-    fn scalar(&mut self) -> Result<&str, DumpError> {
-        self.token.clear();
-        if self.accept(b'"')? {
-            let mut is_escaped = false;
-            let next = self.take_while(|byte| {
-                let is_inside = byte != b'\n' && (is_escaped || byte != b'"');
-                is_escaped = !is_escaped && byte == b'\\';
-                is_inside
-            })?;
-            if next == b'\n' {
-                return Err(self.error("the line ends in the middle of a string"));
+        map: &mut A,
+        name: &str,
+        members: &mut Members,
+    ) -> Result<(), A::Error> {
+        match name {
+            "storage" => map.next_value_seed(self.expect(Shape::Storage(members))),
+            "LegacyAnalyzed" | "Eip7702" => {
+                map.next_value_seed(self.expect(Shape::Members(members)))
             }
-            self.input.consume(1);
-        } else {
-            self.take_while(|byte| byte.is_ascii_alphanumeric() || b"+-.".contains(&byte))?;
-            if self.token.is_empty() {
-                return Err(self.unexpected("a string or a number"));
-            }
-        }
-        str::from_utf8(&self.token).map_err(|_| self.error("a string is not UTF-8"))
-    }
-
-    pub(super) fn expect(&mut self, byte: u8) -> Result<(), DumpError> {
-        match self.accept(byte)? {
-            true => Ok(()),
-            false => Err(self.unexpected(&format!("`{}`", char::from(byte)))),
+            _ => match Members::setter(name) {
+                Some(setter) => match map.next_value::<Option<Box<RawValue>>>()? {
+                    Some(value) => members.set(name, setter, text(&value)).map_err(Error::custom),
+                    None => Ok(()),
+                },
+                None => map.next_value().map(|IgnoredAny| ()),
+            },
         }
     }
+}
 
-    fn accept(&mut self, byte: u8) -> Result<bool, DumpError> {
-        let is_next = self.peek()? == Some(byte);
-        self.input.consume(usize::from(is_next));
-        Ok(is_next)
+/// Returns a string or a number as text. `serde_json` would round a number above 2^64.
+fn text(value: &RawValue) -> &str {
+    value.get().trim_matches('"')
+}
+
+/// The kinds of objects and arrays in a dump.
+enum Shape<'a> {
+    /// An account, or an object with `root`, `accounts` or `result`.
+    Top,
+    /// Accounts by address.
+    Accounts,
+    Members(&'a mut Members),
+    Storage(&'a mut Members),
+    /// The rows of a reth table.
+    Table,
+    /// `[KEY, VALUE]`.
+    Row,
+}
+
+/// The visitor of the next value.
+struct Expected<'a, 'r, 'p>(&'a mut Stream<'r, 'p>, Shape<'a>);
+
+impl<'de> DeserializeSeed<'de> for Expected<'_, '_, '_> {
+    type Value = ();
+
+    fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
+        match self.1 {
+            Shape::Top | Shape::Accounts => json.deserialize_map(self),
+            Shape::Members(_) | Shape::Storage(_) => json.deserialize_option(self),
+            Shape::Table | Shape::Row => json.deserialize_seq(self),
+        }
+    }
+}
+
+impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
+    type Value = ();
+
+    fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let is_array = matches!(self.1, Shape::Table | Shape::Row);
+        formatter.write_str(if is_array { "an array" } else { "an object" })
     }
 
-    fn items(
-        &mut self,
-        [open, close]: [u8; 2],
-        mut item: impl FnMut(&mut Self) -> Result<(), DumpError>,
-    ) -> Result<(), DumpError> {
-        self.expect(open)?;
-        self.depth += 1;
-        if self.depth > MAX_DEPTH {
-            return Err(self.error(format!("the JSON is nested deeper than {MAX_DEPTH} levels")));
-        }
-        if self.peek()? != Some(close) {
-            item(self)?;
-            while self.accept(b',')? {
-                item(self)?;
-            }
-        }
-        self.depth -= 1;
-        self.expect(close)
+    fn visit_none<E: Error>(self) -> Result<(), E> {
+        Ok(())
     }
 
-    /// Appends bytes to the token, and returns the byte after them. A token is always followed by
-    /// more input, at least a bracket.
-    fn take_while(&mut self, mut is_inside: impl FnMut(u8) -> bool) -> Result<u8, DumpError> {
-        loop {
-            let buffer = self.input.fill_buf().map_err(DumpError::Read)?;
-            let length = buffer.iter().position(|byte| !is_inside(*byte)).unwrap_or(buffer.len());
-            let next = buffer.get(length).copied();
-            self.token.extend_from_slice(&buffer[..length]);
-            self.input.consume(length);
-            if self.token.len() > MAX_TOKEN_BYTES {
-                return Err(self.error(format!("a value is longer than {MAX_TOKEN_BYTES} bytes")));
-            }
-            match next {
-                None if length > 0 => {}
-                None => return Err(self.unexpected("the rest of a value")),
-                Some(next) => return Ok(next),
+    fn visit_some<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
+        json.deserialize_map(self)
+    }
+
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
+        let Self(stream, mut shape) = self;
+        let (start, mut top) = (stream.line(), Members::default());
+        while let Some(name) = map.next_key::<String>()? {
+            let line = stream.line();
+            match (&mut shape, name.as_str()) {
+                (Shape::Members(members), _) => stream.member(&mut map, &name, members)?,
+                (Shape::Storage(members), _) => {
+                    members.has_storage = true;
+                    let value: Box<RawValue> = map.next_value()?;
+                    stream.call(|reader| reader.slots.push(line, &name, text(&value)))?;
+                }
+                (Shape::Accounts, _) => {
+                    let mut members = Members::named(&name).map_err(Error::custom)?;
+                    map.next_value_seed(stream.expect(Shape::Members(&mut members)))?;
+                    stream.call(|reader| reader.account(line, members))?;
+                }
+                (_, "accounts") => {
+                    stream.call(|reader| reader.check_root(start, &top))?;
+                    map.next_value_seed(stream.expect(Shape::Accounts))?;
+                }
+                // The response of `debug_dumpBlock` or `debug_accountRange`.
+                (_, "result") => map.next_value_seed(stream.expect(Shape::Top))?,
+                _ => stream.member(&mut map, &name, &mut top)?,
             }
         }
+        match shape {
+            Shape::Top => stream.call(|reader| reader.top_object(start, top)),
+            _ => Ok(()),
+        }
     }
 
-    fn unexpected(&mut self, wanted: &str) -> DumpError {
-        match self.peek() {
-            Ok(Some(byte)) => {
-                self.error(format!("expected {wanted}, found `{}`", byte.escape_ascii()))
-            }
-            Ok(None) => {
-                self.error("the dump ends in the middle of an entry; make or copy it again")
-            }
-            Err(error) => error,
+    fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<(), A::Error> {
+        let Self(stream, shape) = self;
+        if matches!(shape, Shape::Table) {
+            while items.next_element_seed(stream.expect(Shape::Row))?.is_some() {}
+            return Ok(());
         }
+        let (line, mut members) = (stream.line(), Members::default());
+        let key = items.next_element::<Box<RawValue>>()?.and_then(|key| text(&key).parse().ok());
+        let key = key.ok_or_else(|| Error::custom("the key of a row is not a hash of 32 bytes"))?;
+        items.next_element_seed(stream.expect(Shape::Members(&mut members)))?;
+        stream.call(|reader| reader.reth_row(line, key, members))
     }
 }

@@ -3,13 +3,13 @@
 
 use std::{
     fs::File,
-    io::{BufRead, BufReader, Read as _, Seek as _, Write as _},
+    io::{BufReader, Read as _, Seek as _, Write as _},
     path::{Path, PathBuf},
 };
 
 use alloy_primitives::{B256, hex};
 
-use super::{DumpError, json::Json};
+use super::DumpError;
 
 /// Number of slots that are held in memory. Further slots go to a temporary file.
 const MAX_HELD_SLOTS: usize = 1 << 14;
@@ -29,23 +29,15 @@ impl Slots {
         Self { dir: dir.to_owned(), held: Vec::new(), overflow: None }
     }
 
-    /// Reads the value of the slot `key`.
-    pub(super) fn read<R: BufRead>(
-        &mut self,
-        json: &mut Json<R>,
-        key: &str,
-    ) -> Result<(), DumpError> {
+    /// Adds a slot. `key` and `value` are hexadecimal.
+    pub(super) fn push(&mut self, line: u64, key: &str, value: &str) -> Result<(), DumpError> {
+        let invalid = |what| {
+            DumpError::at(line, format!("a storage {what} is not hexadecimal of at most 32 bytes"))
+        };
         let mut slot: RawSlot = [0; _];
-        let (line, rest) = slot.split_at_mut(8);
-        let (key_bytes, rest) = rest.split_at_mut(32);
-        let (length, value) = rest.split_at_mut(1);
-        line.copy_from_slice(&json.line().to_be_bytes());
-        if decode_right_aligned(key, key_bytes).is_none() {
-            return Err(json.error("a storage key is not hexadecimal of at most 32 bytes"));
-        }
-        length[0] = json.parse("a storage value", "hexadecimal of at most 32 bytes", |text| {
-            decode_right_aligned(text, value)
-        })?;
+        slot[..8].copy_from_slice(&line.to_be_bytes());
+        decode_right_aligned(key, &mut slot[8..40]).ok_or_else(|| invalid("key"))?;
+        slot[40] = decode_right_aligned(value, &mut slot[41..]).ok_or_else(|| invalid("value"))?;
         self.held.push(slot);
         if self.held.len() == MAX_HELD_SLOTS {
             let (mut file, count) = match self.overflow.take() {

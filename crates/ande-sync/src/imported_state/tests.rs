@@ -155,6 +155,10 @@ fn every_format_and_order_gives_the_same_state_file() {
     for dump in [
         format!("\u{feff}{}\r\n\r\n", reversed.join("\r\n")),
         geth(&state, true).join("\n"),
+        // A balance above 2^64 as a JSON number.
+        lines
+            .join("\n")
+            .replace(&format!("\"{}\"", U256::ONE << 200), &(U256::ONE << 200_usize).to_string()),
         format!("{collected:#}"),
         json!({ "jsonrpc": "2.0", "id": "a \"quoted\" \\", "result": collected }).to_string(),
         init_state.collect::<Vec<_>>().join("\n"),
@@ -199,13 +203,14 @@ fn a_bad_dump_is_rejected_with_its_line_and_leaves_no_file() {
         (edited(6, r#""9""#, &format!(r#""{}""#, U256::MAX)), "all balances together exceed"),
         (
             edited(4, &format!("{}\"}}", keccak256(at(3))), &format!("{}\"", keccak256(at(3)))),
-            "line 5: expected `}`, found `{`",
+            "line 5: expected `,` or `}`",
         ),
-        (edited(4, "0x", "0x\n"), "line 4: the line ends in the middle of a string"),
+        (edited(4, "0x", "0x\n"), "line 4: control character"),
         (format!("{whole}\nINFO done"), "line 8: this is no JSON object"),
         (r#"{"balance":"1"}"#.to_owned(), "line 1: the account has neither"),
         (format!(r#"{{"code":"{}"}}"#, "0".repeat(3 << 20)), "line 1: a value is longer than"),
-        (format!(r#"{{"a":{}"#, "[".repeat(1 << 20)), "line 1: the JSON is nested deeper"),
+        (format!(r#"{{"a":{}"#, "[".repeat(1 << 20)), "line 1: the dump ends in the middle"),
+        (r#"{"result":"#.repeat(1 << 10), "line 1: recursion limit exceeded"),
         (format!("{slots}{codes}"), "has storage, but is missing"),
         (format!("{accounts}{slots}"), "add reth's table Bytecodes"),
     ] {
