@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use ande_http_client::is_public;
 use url::{Host, Url};
 
 /// Longest host name.
@@ -146,31 +147,6 @@ impl Endpoint {
             IpAddr::V6(ip) => format!("[{ip}]:{port}"),
         };
         Ok(Self { address, tls_host: None })
-    }
-}
-
-/// Whether an address can be that of another operator's machine.
-#[must_use]
-pub fn is_public(ip: IpAddr) -> bool {
-    match ip.to_canonical() {
-        IpAddr::V4(ip) => {
-            let shared = ip.octets()[0] == 100 && ip.octets()[1] & 0xc0 == 64;
-            !(ip.is_unspecified()
-                || ip.octets()[0] == 0
-                || ip.is_loopback()
-                || ip.is_private()
-                || shared
-                || ip.is_link_local()
-                || ip.is_multicast()
-                || ip.is_broadcast())
-        }
-        IpAddr::V6(ip) => {
-            !(ip.is_unspecified()
-                || ip.is_loopback()
-                || ip.is_unique_local()
-                || ip.is_unicast_link_local()
-                || ip.is_multicast())
-        }
     }
 }
 

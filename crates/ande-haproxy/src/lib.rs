@@ -10,7 +10,7 @@
 //! Validators register their own endpoints, so an endpoint is untrusted input.
 //!
 //! [`Backend::of`] accepts only a host and a port. For [`Trust::Stranger`] it also rejects
-//! `localhost` and IP addresses that are not public ([`is_public`]), as a defense against
+//! `localhost` and IP addresses that are not public, as a defense against
 //! server-side request forgery.
 //!
 //! [`LoadBalancer::render`] accepts only values that HAProxy parses as one plain word, so that no
@@ -20,7 +20,7 @@ mod backend;
 mod render;
 mod testnet;
 
-pub use backend::{Backend, EndpointError, MAX_HOST_BYTES, Trust, is_public};
+pub use backend::{Backend, EndpointError, MAX_HOST_BYTES, Trust};
 pub use render::{LoadBalancer, RenderError, Tls};
 pub use testnet::{
     TESTNET_FILE, TESTNET_FOLLOWER, TESTNET_NODES, TESTNET_OPS, TESTNET_P2P, TESTNET_RPC,

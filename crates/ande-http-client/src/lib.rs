@@ -4,7 +4,7 @@
 //! operator names. Such a client never sends a `Referer` header, because endpoint URLs often
 //! contain API keys. [`body`] reads a response up to a size limit, so that a faulty server cannot
 //! exhaust memory, and [`json_rpc`] calls methods on top of that. Code that builds its own client
-//! calls [`install_tls`] first.
+//! calls [`install_tls`] first. [`is_loopback`] and [`is_public`] classify the address of a server.
 
 pub mod json_rpc;
 
@@ -73,6 +73,31 @@ pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Optio
 pub fn is_loopback(host: &str) -> bool {
     let bare = host.trim_start_matches('[').trim_end_matches(']');
     bare == "localhost" || bare.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+/// Whether an address can be that of another operator's machine.
+#[must_use]
+pub fn is_public(ip: IpAddr) -> bool {
+    match ip.to_canonical() {
+        IpAddr::V4(ip) => {
+            let shared = ip.octets()[0] == 100 && ip.octets()[1] & 0xc0 == 64;
+            !(ip.is_unspecified()
+                || ip.octets()[0] == 0
+                || ip.is_loopback()
+                || ip.is_private()
+                || shared
+                || ip.is_link_local()
+                || ip.is_multicast()
+                || ip.is_broadcast())
+        }
+        IpAddr::V6(ip) => {
+            !(ip.is_unspecified()
+                || ip.is_loopback()
+                || ip.is_unique_local()
+                || ip.is_unicast_link_local()
+                || ip.is_multicast())
+        }
+    }
 }
 
 #[cfg(test)]

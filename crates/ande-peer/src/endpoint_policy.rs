@@ -13,7 +13,7 @@ use std::{
 };
 
 use alloy_primitives::U256;
-use ande_haproxy::is_public;
+use ande_http_client::is_public;
 use futures::future::join_all;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use url::{Host, Url};
