@@ -350,7 +350,7 @@ metrics! {
          node's data";
     bridge_ends_in: FloatGauge = "ande_bridge_ends_in_seconds", "seconds",
         "L1 time until anyone can end the bridge, negative if that is possible now, or 0 if the \
-         bridge is unused, closed or from v0.2.0";
+         bridge is unused, closed or has no exit";
     bridge_verifier_change: Gauge = "ande_bridge_verifier_change_timestamp_seconds", "seconds",
         "Time at which the bridge's pending verifier takes effect, or 0 if there is none";
     bridge_successor: Gauge = "ande_bridge_successor_timestamp_seconds", "seconds",

@@ -26,8 +26,8 @@ pub(super) const ALERTS: &[Alert] = &[
              up.",
             "If the log says `forged root`, or a root stays unverified, that root was attested and \
              recorded. The guardian must call `strike(batchIndex)` for the oldest such record \
-             before its delay ends, and again whenever somebody records it anew. A bridge of \
-             v0.2.0 has neither attesters nor `strike`, so its guardian must pause it.",
+             before its delay ends, and again whenever somebody records it anew. If the \
+             bridge has neither attesters nor `strike`, its guardian must pause it.",
             "Otherwise no forged root is recorded, and nothing needs to be paused. Keep the \
              attesters running with their data, and do not restart the node.",
             "In both cases follow the [bridge incident procedure](../chain-owners/bridge-incident.md).",

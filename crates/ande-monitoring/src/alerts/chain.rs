@@ -26,7 +26,7 @@ pub(super) const ALERTS: &[Alert] = &[
              and the validators work off the waiting deposits and forced transactions. Acknowledged \
              transactions are not lost: they are on disk, and the nodes gossip them again.",
             "Restore the quorum within a day. After that, anyone can reorg out the unposted blocks \
-             with the escape hatch. A chain that was deployed with v0.3.0 or earlier may then need \
+             with the escape hatch. A chain with older contracts may then need \
              the escape hatch to post again, and `ande why-stalled` says so (see [Halt and \
              relaunch](../chain-owners/halt-and-relaunch.md)).",
         ],

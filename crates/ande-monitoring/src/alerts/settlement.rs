@@ -417,8 +417,8 @@ pub(super) const ALERTS: &[Alert] = &[
         act: &[
             "Look up the validator's status in the contract. A planned exit needs no action.",
             "If your validator is jailed, repair its node. The node then unjails the validator \
-             automatically. With the contracts of v0.1.0, the validator's owner must run \
-             `ande validator unjail`.",
+             automatically. If the contract lets only the validator's owner unjail, the owner must \
+             run `ande validator unjail`.",
             "If your validator is tombstoned, its key can never validate again. See \
              AndeEquivocation.",
         ],
