@@ -7,7 +7,7 @@
 //! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
 //! | `compare`, `soak`, `overload`, `states`, `failover`, `data`, `sets` | the other measurements |
 //! | `target` | what is measured: nodes or anvil |
-//! | `drive` | sends transactions and watches until they are in blocks |
+//! | `drive`, `pacing` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
 //! | `validators` | keys and set of a chain without contracts |
 //! | `large_state` | many accounts and slots |
@@ -25,6 +25,7 @@ mod http;
 mod large_state;
 mod options;
 mod overload;
+mod pacing;
 mod process;
 mod report;
 mod sets;

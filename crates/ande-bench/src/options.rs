@@ -7,16 +7,7 @@ use clap::{Parser, builder::RangedU64ValueParser};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::{
-    contracts::{ContractOptions, Load, OTHER_BENCHMARKS},
-    drive::Drive,
-    target::Target,
-};
-
-/// Maximum number of connections that send batches. A node counts each as 32 calls, and allows 8,192.
-const BATCH_CONNECTIONS: usize = 64;
-/// Requests per second of a steady load whose latency is measured.
-const STEADY_REQUESTS: u32 = 200;
+use crate::contracts::{load::Load, options::{ContractOptions, OTHER_BENCHMARKS}};
 
 /// Measures gas per second on published contracts (ERC-20, Uniswap, ERC-721, ERC-4337) and the rate of
 /// reads: one node and four validators, beside anvil, ethrex and bare revm.
@@ -179,32 +170,6 @@ impl Options {
             .into_iter()
             .filter_map(|(key, value)| Some((variable_name(key), value?.to_string())))
             .chain(self.settings.clone())
-    }
-
-    /// How transactions are sent to a target.
-    pub(crate) fn drive(&self, target: &Target, batch: usize, rate: Option<u32>) -> Result<Drive> {
-        Ok(Drive {
-            endpoints: target.endpoints()?,
-            connections: if batch > 1 {
-                self.connections.min(BATCH_CONNECTIONS)
-            } else {
-                self.connections
-            },
-            batch,
-            rate,
-            pids: target.pids(),
-            ops_urls: target.ops_urls(),
-        })
-    }
-
-    /// Sends as fast as the target accepts, in batches of the last size of `--batch`.
-    pub(crate) fn burst(&self, target: &Target) -> Result<Drive> {
-        self.drive(target, self.batch.last().copied().unwrap_or(1), None)
-    }
-
-    /// Sends at a rate, in batches that are small enough to arrive evenly.
-    pub(crate) fn steady(&self, target: &Target, rate: u32) -> Result<Drive> {
-        self.drive(target, (rate / STEADY_REQUESTS).max(2) as usize, Some(rate))
     }
 
     /// Prints figures for people or for programs.

@@ -5,33 +5,15 @@
 //! that the proposer of every round is the schedule's answer.
 
 use core::fmt;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::B256;
 use ande_consensus_api::StartHeight;
 use ande_primitives::{EpochSet, Height as ChainHeight, Skip};
 use bytes::Bytes;
-use malachitebft_core_types::{Context, NilOrVal, Round, SignedExtension, VoteType, VotingPower};
+use malachitebft_core_types::{Context, NilOrVal, Round, SignedExtension, Timeout, VoteType, VotingPower};
 
-use crate::{scheme::Secp256k1, timeouts::RoundTimeouts, wire::ProposalPart};
-
-/// Address of a validator's consensus key.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct Address(pub alloy_primitives::Address);
-
-impl fmt::Display for Address {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl fmt::Debug for Address {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.fmt(f)
-    }
-}
-
-impl malachitebft_core_types::Address for Address {}
+use crate::{scheme::Secp256k1, timeouts::RoundTimeouts, validator_address::Address, wire::ProposalPart};
 
 /// Height of the chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -197,6 +179,12 @@ impl malachitebft_core_types::ProposalPart<Ctx> for ProposalPart {
 
     fn is_last(&self) -> bool {
         false
+    }
+}
+
+impl malachitebft_core_types::Timeouts<Ctx> for RoundTimeouts {
+    fn duration_for(&self, timeout: Timeout) -> Duration {
+        Self::duration_for(self, timeout)
     }
 }
 

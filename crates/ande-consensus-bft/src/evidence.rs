@@ -137,10 +137,7 @@ mod tests {
     use malachitebft_core_types::{NilOrVal, Round as EngineRound, VoteType};
 
     use super::*;
-    use crate::{
-        context::{Address as EngineAddress, BlockHash, Height as EngineHeight},
-        test_support::{domain, key, set},
-    };
+    use crate::{validator_address::Address as EngineAddress, context::{BlockHash, Height as EngineHeight}, test_support::{domain, key, set}};
 
     fn height_sets() -> HeightSets {
         let height_sets = HeightSets::default();

@@ -75,10 +75,12 @@ pub mod platform;
 mod scheme;
 mod service;
 mod shares;
+mod signed_part;
 mod signing;
 #[cfg(test)]
 mod test_support;
 mod timeouts;
+mod validator_address;
 mod wire;
 
 pub use address::AddressError;

@@ -3,7 +3,7 @@
 use ande_primitives::Signature;
 use malachitebft_core_types::SigningScheme;
 
-use crate::context::Address;
+use crate::validator_address::Address;
 
 /// A signature as the engine carries it.
 ///

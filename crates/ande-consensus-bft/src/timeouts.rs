@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use ande_primitives::Round;
-use malachitebft_core_types::{LinearTimeouts, Timeout, TimeoutKind, Timeouts};
-
-use crate::context::Ctx;
+use malachitebft_core_types::{LinearTimeouts, Timeout, TimeoutKind};
 
 /// Rounds that can be passed over: one for each bit.
 const PASSABLE: u32 = u64::BITS;
@@ -46,10 +44,8 @@ impl RoundTimeouts {
     pub(crate) const fn is_passed(&self, round: Round) -> bool {
         round.0 < PASSABLE && self.passed >> round.0 & 1 == 1
     }
-}
 
-impl Timeouts<Ctx> for RoundTimeouts {
-    fn duration_for(&self, timeout: Timeout) -> Duration {
+    pub(crate) fn duration_for(&self, timeout: Timeout) -> Duration {
         let is_passed = timeout.round.as_u32().is_some_and(|round| self.is_passed(Round(round)));
         match timeout.kind {
             TimeoutKind::Propose | TimeoutKind::Precommit if is_passed => Duration::ZERO,

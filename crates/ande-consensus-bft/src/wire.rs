@@ -5,7 +5,7 @@ use alloy_rlp::Encodable as _;
 use ande_primitives::{Height, MAX_BLOCK_BYTES, Round, Signature};
 use bytes::Bytes;
 
-use crate::{shares::Share, signing::SignedPart};
+use crate::{shares::Share, signed_part::SignedPart};
 
 /// Bytes of a block in one part.
 pub(crate) const CHUNK_BYTES: usize = 128 << 10;

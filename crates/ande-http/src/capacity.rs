@@ -1,15 +1,12 @@
 //! The state that all connections of a server share.
 
-use std::{
-    sync::{Arc, atomic::AtomicUsize},
-    time::Duration,
-};
+use std::{sync::{Arc, atomic::AtomicUsize}, time::Duration};
 
 use ande_telemetry::{CounterFamily, Gauge, RejectionLabels};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 
-use crate::{AnswerBudget, Limits, Shed, address::Addresses, budget::SHARES, slots::Slots};
+use crate::{AnswerBudget, Limits, Shed, address::Addresses, budget::SHARES, slot_table::Slots};
 
 /// Concurrent HTTP/2 streams of all connections, beyond one for each connection.
 const EXTRA_STREAMS: usize = 1024;

@@ -26,6 +26,7 @@ mod message_gate;
 mod request_body;
 mod request_budget;
 mod server;
+mod slot_table;
 mod slots;
 mod streams;
 

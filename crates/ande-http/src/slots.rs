@@ -5,41 +5,18 @@
 //! connection that authenticates moves to a slot of its identity, where no limit on clients applies.
 
 use std::{
-    collections::{BTreeMap, HashMap},
     sync::{Arc, atomic::Ordering::SeqCst},
 };
 
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Shed, address::Usage, capacity::Capacity};
+use crate::{Shed, address::Usage, capacity::Capacity, slot_table::{Identity, Kind}};
 
-/// A connection must authenticate before this many newer ones have overflowed.
-const OVERFLOW_SLOTS: usize = 1024;
 /// Reserved connections of one identity: above the requests that a peer may have in flight.
 const RESERVED_SLOTS: usize = 64;
 /// The last quarter of the client slots is only for addresses with fewer connections than this.
 const FEW_CONNECTIONS: usize = 16;
-
-/// The identity that a connection has authenticated with.
-pub(crate) type Identity = [u8; 32];
-
-/// The slots in use.
-#[derive(Debug, Default)]
-pub(crate) struct Slots {
-    clients: usize,
-    /// By order of arrival, with the tokens that evict them.
-    overflow: BTreeMap<u64, CancellationToken>,
-    arrivals: u64,
-    reserved: HashMap<Identity, usize>,
-}
-
-#[derive(Debug)]
-enum Kind {
-    Client(Option<Arc<Usage>>),
-    Overflow { arrival: u64, limit: Shed },
-    Reserved(Identity),
-}
 
 /// The slot of one connection; free again when it is dropped.
 #[derive(Debug)]
@@ -61,10 +38,11 @@ impl Slot {
             let open = usage.connections.load(SeqCst);
             open >= limits.connections_per_address || (is_nearly_full && open >= FEW_CONNECTIONS)
         });
+        let count_eviction = || capacity.count(Shed::Connections);
         let kind = if is_greedy {
-            slots.overflow(Shed::AddressConnections, abort, &capacity)
+            slots.overflow(Shed::AddressConnections, abort, count_eviction)
         } else if slots.clients >= limits.connections {
-            slots.overflow(Shed::Connections, abort, &capacity)
+            slots.overflow(Shed::Connections, abort, count_eviction)
         } else {
             slots.clients += 1;
             if let Some(usage) = &address {
@@ -107,40 +85,10 @@ impl Drop for Slot {
     }
 }
 
-impl Slots {
-    fn overflow(&mut self, limit: Shed, abort: &CancellationToken, capacity: &Capacity) -> Kind {
-        self.arrivals += 1;
-        self.overflow.insert(self.arrivals, abort.clone());
-        if self.overflow.len() > OVERFLOW_SLOTS
-            && let Some((_, oldest)) = self.overflow.pop_first()
-        {
-            capacity.count(Shed::Connections);
-            oldest.cancel();
-        }
-        Kind::Overflow { arrival: self.arrivals, limit }
-    }
-
-    fn release(&mut self, kind: &Kind) {
-        match kind {
-            Kind::Client(address) => {
-                self.clients -= 1;
-                if let Some(usage) = address {
-                    usage.connections.fetch_sub(1, SeqCst);
-                }
-            }
-            Kind::Overflow { arrival, .. } => drop(self.overflow.remove(arrival)),
-            Kind::Reserved(identity) => match self.reserved.get_mut(identity) {
-                Some(count @ 2..) => *count -= 1,
-                _ => _ = self.reserved.remove(identity),
-            },
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Limits;
+    use crate::{Limits, slot_table::OVERFLOW_SLOTS};
 
     fn capacity(connections: usize, connections_per_address: usize) -> Arc<Capacity> {
         let trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()];

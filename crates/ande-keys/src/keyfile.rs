@@ -15,7 +15,7 @@ use eth_keystore::KeystoreError;
 use rand::RngCore as _;
 use zeroize::Zeroizing;
 
-use crate::{keystore::is_keystore, secrets::is_secret, text_file::read_text};
+use crate::{key_text::{digits, hex_key, is_keystore}, secrets::is_secret, text_file::read_text};
 
 /// Directory where a supervisor mounts secrets. The supervisor controls access, so file modes there
 /// are not checked.
@@ -306,24 +306,6 @@ fn check_permissions(path: &Path) -> std::io::Result<Result<(), KeyFileError>> {
         return Ok(Err(KeyFileError::Permissions { path: path.into(), mode }));
     }
     Ok(Ok(()))
-}
-
-fn hex_key(text: &str) -> Option<Zeroizing<[u8; 32]>> {
-    let mut bytes = Zeroizing::new([0u8; 32]);
-    hex::decode_to_slice(digits(text), bytes.as_mut_slice()).ok()?;
-    Some(bytes)
-}
-
-/// Extracts the hexadecimal digits of a key that was pasted with a `0x` prefix, with quotes, or as
-/// a `NAME=value` line.
-fn digits(text: &str) -> &str {
-    let is_name = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    let value = match text.trim().split_once('=') {
-        Some((name, value)) if name.trim_end().chars().all(is_name) => value,
-        _ => text,
-    };
-    let value = value.trim().trim_matches(['"', '\'']);
-    value.strip_prefix("0x").or_else(|| value.strip_prefix("0X")).unwrap_or(value)
 }
 
 #[cfg(test)]

@@ -12,10 +12,10 @@ use ande_primitives::ValidatorKey;
 use eth_keystore::{EthKeystore, KdfparamsType};
 use zeroize::Zeroizing;
 
-use crate::keyfile::{
+use crate::{key_text::is_keystore, keyfile::{
     KeyFileError, parse_validator_key, random_validator_key, read_password, read_secret,
     write_secret, write_validator_key,
-};
+}};
 
 /// Maximum size of a keystore file. Real keystores take about half a kilobyte.
 const MAX_BYTES: usize = 16 << 10;
@@ -151,12 +151,6 @@ fn scratch() -> std::io::Result<tempfile::TempDir> {
             ))
         })
     })
-}
-
-/// Whether a text looks like a keystore rather than a bare key.
-#[must_use]
-pub fn is_keystore(text: &str) -> bool {
-    text.trim_start().starts_with('{')
 }
 
 /// Normalizes a keystore to geth's form. ethers.js writes `Crypto` instead of `crypto`, and some

@@ -34,6 +34,7 @@
 
 mod admin_token;
 mod file_error;
+mod key_text;
 mod keyfile;
 mod keystore;
 mod secrets;
@@ -43,6 +44,7 @@ mod text_file;
 
 pub use admin_token::{ADMIN_TOKEN_FILE, own_admin_token, read_admin_token};
 pub use file_error::FileError;
+pub use key_text::is_keystore;
 pub use keyfile::{
     KeyFileError, create_node_key, create_password, create_validator_key, guard_beside,
     parse_node_key, parse_validator_key, random_node_key, random_validator_key, read_jwt_secret,
@@ -50,7 +52,7 @@ pub use keyfile::{
     write_validator_key,
 };
 pub use keystore::{
-    KeyConfig, is_keystore, read_configured_key, read_keystore, write_configured_key,
+    KeyConfig, read_configured_key, read_keystore, write_configured_key,
     write_keystore,
 };
 pub use secrets::{address_shown, is_secret, toml_error, without_keys, without_secrets};

@@ -18,7 +18,8 @@ use tokio::sync::{Semaphore, watch};
 use crate::{
     Namespace, RpcError, RpcServices,
     chain::{Feed, HeaderCache, Reference},
-    methods::{FeeCache, Filters},
+    fee_cache::FeeCache,
+    filter_table::Filters,
     read_pool::ReadPool,
     views::RecentBlocks,
 };

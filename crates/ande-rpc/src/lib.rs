@@ -33,7 +33,7 @@
 //! | `methods` | the JSON-RPC methods, one file per group, and their registration |
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
 //! | `views` | ANDE's own response types, such as status, readiness and certificates |
-//! | `context` | the state shared by all methods |
+//! | `context`, `fee_cache`, `filter_table` | the state shared by all methods |
 //! | `services`, `attestation`, `finances`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
 
@@ -43,6 +43,8 @@ mod context;
 mod draining;
 mod error;
 mod error_codes;
+mod fee_cache;
+mod filter_table;
 mod finances;
 mod methods;
 mod namespaces;

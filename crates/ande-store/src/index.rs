@@ -13,7 +13,7 @@ use ande_primitives::{Block, Height, Transactions};
 use parking_lot::{Mutex, RwLock};
 use tokio::sync::mpsc;
 
-use crate::{KvBatch, KvError, KvStore, Space, Store, StoreError, store::Role};
+use crate::{KvBatch, KvError, KvStore, Space, Store, StoreError, role::Role};
 
 const MARKER: &[u8] = b"persisted";
 /// Blocks that may wait for the index before the commit path waits for it.

@@ -53,6 +53,7 @@ mod peers;
 mod prune;
 mod reader;
 mod recent;
+mod role;
 mod schema;
 mod sets;
 mod sql;

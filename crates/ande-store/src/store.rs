@@ -22,6 +22,7 @@ use crate::{
     log_copier::LogCopier,
     meta::{self, Settled},
     recent::Recent,
+    role::Role,
     schema::{check_version, schema},
     sql,
 };
@@ -46,14 +47,6 @@ pub struct StoreOptions {
 pub struct Store {
     pub(crate) inner: Arc<Inner>,
     pub(crate) role: Role,
-}
-
-/// The kind of reader that uses a handle. Each role has its own database connections, so none waits behind another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
-    Node,
-    Consensus,
-    Clients,
 }
 
 #[derive(Debug)]

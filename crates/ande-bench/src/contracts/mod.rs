@@ -3,19 +3,20 @@
 //! | Module | Purpose |
 //! |---|---|
 //! | `options`, `load` | the command line, and the loads that it selects |
-//! | `artifacts`, `world` | the contracts, and the genesis in which they are deployed |
+//! | `artifacts`, `addresses`, `world` | the contracts, and the genesis in which they are deployed |
 //! | `traffic`, `signed`, `burst` | the transactions of a load, their check, and their measurement on one target |
 //! | `chains`, `large`, `ethrex` | the targets: anvil and nodes, a node with a large state, and ethrex |
 //! | `reads`, `queries` | the read benchmark, and its RPC clients |
 //! | `report` | medians, ratios and tables |
 
+mod addresses;
 mod artifacts;
 mod burst;
 mod chains;
 mod ethrex;
 mod large;
-mod load;
-mod options;
+pub(crate) mod load;
+pub(crate) mod options;
 mod queries;
 mod reads;
 mod report;
@@ -33,13 +34,12 @@ use self::{
     chains::Chains,
     ethrex::Ethrex,
     large::LargeNode,
+    load::Load,
     options::Subject,
     reads::Reads,
     report::Results,
 };
 pub(crate) use self::{
-    load::Load,
-    options::{ContractOptions, OTHER_BENCHMARKS},
     traffic::Traffic,
     world::World,
 };

@@ -22,7 +22,7 @@ use super::{
     artifacts::Collection,
     load::{BUNDLE, Role},
     signed::Signed,
-    world::Contracts,
+    addresses::Contracts,
 };
 use crate::{
     large_state,

@@ -16,6 +16,7 @@ use eyre::Result;
 use serde_json::Value;
 
 use super::{
+    addresses::Contracts,
     artifacts as abi,
     artifacts::{Collection, creation_code},
     load::{BUNDLE, Load, POOLS, Role},
@@ -33,20 +34,6 @@ const PLENTY: U256 = uint!(1_000_000_000_000_000_000_000_000_000_U256);
 const V3_PRICE: u128 = 3 << 95;
 /// The ticks between which the v3 pools have liquidity.
 const V3_RANGE: [i32; 2] = [0, 15_000];
-
-/// The addresses of the contracts that users call.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Contracts {
-    /// The token of the transfers.
-    pub(super) token: Address,
-    /// The two tokens of each pool, in ascending order.
-    pub(super) pools: Vec<[Address; 2]>,
-    pub(super) v2_router: Address,
-    pub(super) v3_router: Address,
-    pub(super) collection: Address,
-    pub(super) entry_point: Address,
-    account_factory: Address,
-}
 
 /// The state before the first block.
 #[derive(Debug)]

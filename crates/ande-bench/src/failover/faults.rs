@@ -4,11 +4,7 @@ use std::time::{Duration, Instant};
 
 use eyre::Result;
 
-use super::{
-    Row,
-    members::{Leader, Members, TIMEOUT},
-    network::{self, Link},
-};
+use super::{Row, members::{Leader, Members}, timeout::TIMEOUT, network::{self, Link}};
 
 /// A gap that begins within this time after a fault counts toward that fault.
 const AFTERMATH: Duration = Duration::from_millis(750);

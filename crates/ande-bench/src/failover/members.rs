@@ -10,11 +10,10 @@ use reqwest::Client;
 use super::{
     network::Host,
     nodes::{self, Nodes},
+    timeout::TIMEOUT,
     watch::Watch,
 };
 
-/// Timeout of every wait.
-pub(super) const TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout of a status request. It is short so that a frozen node does not delay the polling.
 const REQUEST_TIMEOUT: Duration = Duration::from_millis(100);
 

@@ -14,6 +14,7 @@ mod members;
 mod network;
 mod nodes;
 mod partitions;
+mod timeout;
 mod watch;
 
 use std::{fmt, path::Path, time::Duration};

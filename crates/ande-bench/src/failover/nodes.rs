@@ -9,7 +9,7 @@ use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::Client;
 use serde_json::{Value, json};
 
-use super::{members::TIMEOUT, network::Host};
+use super::{timeout::TIMEOUT, network::Host};
 
 const RPC: u16 = 8545;
 const OPS: u16 = 9090;

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use libp2p::PeerId;
 use malachitebft_network::Channel;
 
-use super::{message::Message, rates::Rates, roster::Roster};
+use super::{message::Message, rates::Rates, rejection::Rejection, roster::Roster};
 use crate::{assembly::HEIGHT_WINDOW, signing::EngineVerifier};
 
 /// Votes and proposals of one account that are admitted before the first round of their height
@@ -60,45 +60,6 @@ pub enum Decision {
     Hold(Height),
     /// Drop the message.
     Reject(Rejection),
-}
-
-/// The reason for which admission control drops a message.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rejection {
-    /// The message cannot be decoded.
-    Malformed,
-    /// No member of the validator set has published or relayed the message.
-    NotMember,
-    /// A signature is invalid.
-    Signature,
-    /// The sender has exceeded its rate limit.
-    Rate,
-    /// The sender has used up its quota for the height, as far as the height has come on this node.
-    Quota,
-    /// The message is too old or too far ahead.
-    Height,
-}
-
-impl Rejection {
-    /// Whether an honest author in the same era never publishes such a message, whatever the state
-    /// of this node is.
-    #[must_use]
-    pub const fn is_fault(self) -> bool {
-        matches!(self, Self::Malformed | Self::NotMember | Self::Signature | Self::Rate)
-    }
-
-    /// The label in metrics and logs.
-    #[must_use]
-    pub const fn label(self) -> &'static str {
-        match self {
-            Self::Malformed => "malformed",
-            Self::NotMember => "not_member",
-            Self::Signature => "signature",
-            Self::Rate => "rate",
-            Self::Quota => "quota",
-            Self::Height => "height",
-        }
-    }
 }
 
 /// Decides on gossip messages. Tests of the transport use a policy that accepts all bytes.

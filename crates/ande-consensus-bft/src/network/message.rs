@@ -11,14 +11,8 @@ use malachitebft_engine::util::streaming::{StreamContent, StreamMessage};
 use malachitebft_network::Channel;
 use malachitebft_signing::VerifierExt as _;
 
-use super::admission::Rejection;
-use crate::{
-    codec::Codec,
-    context::{Ctx, Proposal, ValidatorSet, Vote},
-    shares::Share,
-    signing::{EngineVerifier, SignedPart},
-    wire::{ProposalPart, StreamKey},
-};
+use super::rejection::Rejection;
+use crate::{codec::Codec, context::{Ctx, Proposal, ValidatorSet, Vote}, shares::Share, signing::EngineVerifier, signed_part::SignedPart, wire::{ProposalPart, StreamKey}};
 
 /// A message of any gossip topic.
 pub(super) enum Message {

@@ -20,7 +20,7 @@ pub(crate) use self::{
     coding::{Coding, Enough},
     collector::{Collector, Way},
 };
-use crate::signing::SignedPart;
+use crate::signed_part::SignedPart;
 
 /// Maximum size of a share. With its manifest and proof, a share is no larger than any other part.
 const MAX_SHARE_BYTES: usize = 120 << 10;

@@ -3,7 +3,6 @@
 
 mod earlier_votes;
 mod logged;
-mod parts;
 mod replay_filter;
 mod signer;
 mod verifier;
@@ -14,16 +13,11 @@ use malachitebft_core_types::{Round, VoteType};
 
 pub(crate) use earlier_votes::EarlierVotes;
 pub(crate) use logged::LoggedSigner;
-pub(crate) use parts::{SignedPart, UNSIGNED};
 pub(crate) use replay_filter::ReplayFilter;
 pub(crate) use signer::EngineSigner;
 pub(crate) use verifier::EngineVerifier;
 
-use crate::{
-    context::{Address, Proposal, Vote, hash_or_zero},
-    height_sets::HeightSets,
-    wire::pol_to_wire,
-};
+use crate::{validator_address::Address, context::{Proposal, Vote, hash_or_zero}, height_sets::HeightSets, wire::pol_to_wire};
 
 /// Tag of a proposal's binding signature under
 /// [`Domain::engine_digest`](ande_primitives::Domain::engine_digest).

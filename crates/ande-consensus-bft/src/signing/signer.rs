@@ -7,21 +7,13 @@ use ande_consensus_api::{ConsensusSigner, SignError, View};
 use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
-use malachitebft_core_types::{
-    NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
-};
+use malachitebft_core_types::{NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope};
 use malachitebft_signing::{Error, Signer};
 use tokio::sync::{mpsc, watch};
 use tracing::{error, warn};
 
-use super::{
-    EarlierVotes, PEER_TAG, PROPOSAL_TAG, SignedPart, binding_message, chain_proposal, chain_vote,
-};
-use crate::{
-    context::{Address, BlockHash, Ctx, Proposal, Vote},
-    height_sets::HeightSets,
-    scheme::EngineSignature,
-};
+use super::{EarlierVotes, PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
+use crate::{signed_part::SignedPart, validator_address::Address, context::{BlockHash, Ctx, Proposal, Vote}, height_sets::HeightSets, scheme::EngineSignature};
 
 /// Signs through the node's signer, which has slashing protection.
 ///

@@ -21,13 +21,12 @@ use revm::DatabaseRef;
 
 use super::{
     CallError, CallRequest, EvmReader, ReadError,
-    block::Outcome,
     chain::{Chain, Tip},
     database::DatabaseError,
     senders::RecoveredTx,
     spec::next_base_fee,
 };
-use crate::ExecutionError;
+use crate::{ExecutionError, state::BlockChanges};
 
 /// The address of `AndeGate` in the genesis of a chain with a bridge.
 pub const GATE: Address = address!("0x000000000000000000000000000000000000a4de");
@@ -136,7 +135,8 @@ impl DepositSigner {
         mut self,
         all: &[&RecoveredTx],
         forced: usize,
-        outcome: &Outcome,
+        changes: &BlockChanges,
+        has_closing_call: bool,
     ) -> Result<(), String> {
         for (index, own) in all.iter().enumerate().filter(|(_, it)| it.tx.signer() == COURIER) {
             let expected = self.sign(own.tx.input().clone());
@@ -148,8 +148,8 @@ impl DepositSigner {
                 ));
             }
         }
-        let nonce = self.nonce + u64::from(outcome.closing.is_some());
-        match outcome.changes.accounts.get(&COURIER).and_then(|change| change.account) {
+        let nonce = self.nonce + u64::from(has_closing_call);
+        match changes.accounts.get(&COURIER).and_then(|change| change.account) {
             Some(after) if after.nonce != nonce => {
                 Err("the block has an authorization of the bridge system account, or skips a \
                      deposit"

@@ -13,6 +13,7 @@ use super::{
     bridge_deposits::{BridgeLink, COURIER, GATE, MIN_GAS_LIMIT},
     chain_config,
     database::delegation,
+    genesis_error::{GenesisError, MAX_GENESIS_BYTES},
     genesis_file,
     imported_state::{GenesisEntries, ImportedState},
 };
@@ -22,9 +23,6 @@ use crate::{
     state::{Account, AccountChange, BlockChanges, BlockMeta},
 };
 
-/// Longest genesis file that is read.
-pub const MAX_GENESIS_BYTES: usize = 256 << 20;
-
 /// Base fee of the first block when the file names none, as in geth.
 const INITIAL_BASE_FEE: u64 = 1_000_000_000;
 
@@ -33,75 +31,6 @@ const GAS_LIMITS: std::ops::RangeInclusive<u64> = 5_000..=i64::MAX as u64;
 
 /// Longest code of an account, by EIP-170.
 const MAX_CODE_BYTES: usize = 24_576;
-
-/// Why a genesis file is no genesis of this kind of chain.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum GenesisError {
-    /// Too long to read.
-    #[error("the genesis has {0} bytes, the maximum is {MAX_GENESIS_BYTES}")]
-    TooLong(usize),
-    /// No JSON of the right shape.
-    #[error("the genesis is not in geth's format: {0}")]
-    Json(String),
-    /// No chain id, or zero.
-    #[error("config.chainId is missing or zero")]
-    ChainId,
-    /// A fork that must be active from the first block is not.
-    #[error(
-        "config.{0} must be 0: the chain has the rules of Cancun or later from its first block"
-    )]
-    ForkMissing(&'static str),
-    /// A fork that this executor does not know.
-    #[error("config.{0}: this version does not support that fork; remove the key")]
-    ForkUnknown(&'static str),
-    /// A fork without the one that it builds on.
-    #[error("config.{later} needs config.{earlier}, with the same time or an earlier one")]
-    ForkOrder {
-        /// Key of the fork that must come first.
-        earlier: &'static str,
-        /// Key of the fork that builds on it.
-        later: &'static str,
-    },
-    /// A mistyped name.
-    #[error("{name} is not read, and so has no effect; write {right}, or leave it out")]
-    Misspelt {
-        /// The name in the file.
-        name: String,
-        /// The right one.
-        right: String,
-    },
-    /// A key that looks like a fork which this version does not know.
-    #[error(
-        "{0} looks like a fork, but this version does not read the key, so it has no effect; \
-         check its name and the version, or remove it"
-    )]
-    UnreadFork(String),
-    /// A key of `config` of which only the last value counts.
-    #[error("config has {0} twice, and only the last value counts; remove one")]
-    KeyTwice(String),
-    /// More than one [doubt](EvmGenesis::doubt).
-    #[error("{}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join(". "))]
-    Several(Vec<Self>),
-    /// An account of which only one entry would count.
-    #[error("alloc has {0} twice; merge the two entries")]
-    NamedTwice(Address),
-    /// A field of the header with a value that it cannot have.
-    #[error("{field}: {problem}")]
-    Field {
-        /// Name in the file.
-        field: &'static str,
-        /// What is wrong.
-        problem: String,
-    },
-    /// An account that cannot exist.
-    #[error("alloc.{address}: {problem}")]
-    Account {
-        /// Whose.
-        address: Address,
-        /// What is wrong.
-        problem: &'static str,
-    },
-}
 
 /// A checked genesis: chain id, first header, first state.
 #[derive(Clone, PartialEq, Eq)]

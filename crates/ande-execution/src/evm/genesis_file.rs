@@ -10,7 +10,7 @@ use serde::{
 };
 use serde_json::Value;
 
-use super::genesis::GenesisError;
+use super::genesis_error::GenesisError;
 
 /// Members of a genesis beside its `config`.
 const MEMBERS: [&str; 16] = [

@@ -24,6 +24,7 @@ mod forks;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
 mod genesis;
+mod genesis_error;
 mod genesis_file;
 mod geth_errors;
 mod import;
@@ -50,7 +51,8 @@ pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};
 pub use fees::NextFees;
 pub use forks::system_contracts;
-pub use genesis::{EvmGenesis, GenesisError, MAX_GENESIS_BYTES};
+pub use genesis::EvmGenesis;
+pub use genesis_error::{GenesisError, MAX_GENESIS_BYTES};
 pub use import::{ImportError, finish_import};
 pub use imported_state::{Collision, GenesisEntries, ImportedState, Resolution};
 pub use precompiles::PrecompileOverrides;

@@ -10,13 +10,14 @@ use std::{
     },
 };
 
-use ande_kv::{Flusher, OpenError, Reads, Sizes};
+use ande_kv::{Flusher, OpenError, Sizes};
 use fjall::{Database, Guard, Keyspace, OwnedWriteBatch, PersistMode, Readable as _, Snapshot};
 use parking_lot::{Mutex, RwLock};
 
 use super::{
     BlockMeta, Damage, StateError,
     codec::{Table, get_block, get_subtrie, get_u64, history_key, subtrie_key},
+    format::{FORMAT, FORMAT_KEY, UNFINISHED, get_format, keyspace_config},
     migrate::migrate,
     node::Subtrie,
     subtries::Prefix,
@@ -26,8 +27,6 @@ use super::{
 const MEMTABLE_BYTES: u64 = 8 << 20;
 /// Approximate memory overhead of an entry, beyond its key and value.
 const ENTRY_BYTES: usize = 128;
-/// The version of the database layout.
-pub(super) const FORMAT: u32 = 2;
 
 /// Keys of [`Table::Meta`].
 pub(super) const HEAD: &[u8] = b"head";
@@ -36,9 +35,6 @@ pub(super) const OLDEST: &[u8] = b"oldest";
 pub(super) const OLDEST_RECEIPTS: &[u8] = b"oldest receipts";
 /// The size of the stored receipts. Only a store that limits that size has this key.
 pub(super) const RECEIPT_BYTES: &[u8] = b"receipt bytes";
-/// Present while the subtrie hashes are being computed.
-pub(super) const UNFINISHED: &[u8] = b"unfinished";
-pub(super) const FORMAT_KEY: &[u8] = b"format";
 
 pub(super) struct Disk {
     dir: PathBuf,
@@ -86,21 +82,6 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
         true => table.damage(key, "the file that would hold it is damaged").into(),
         false => failed("read a key")(source),
     }
-}
-
-/// Returns the name and the read pattern of a table's keyspace.
-pub(super) fn keyspace_config(table: Table) -> (&'static str, Reads) {
-    let reads = match table {
-        Table::AccountHistory | Table::StorageHistory => Reads::FewRanges,
-        Table::AccountParts | Table::StorageParts => Reads::Ranges,
-        _ => Reads::Many,
-    };
-    (table.name(), reads)
-}
-
-/// Decodes the value of [`FORMAT_KEY`].
-pub(super) fn get_format(content: &[u8]) -> Option<u32> {
-    content.try_into().ok().map(u32::from_be_bytes)
 }
 
 impl Disk {

@@ -10,7 +10,7 @@ use fjall::PersistMode;
 
 use super::{
     codec::Table,
-    disk::{FORMAT, FORMAT_KEY, UNFINISHED, get_format, keyspace_config},
+    format::{FORMAT, FORMAT_KEY, UNFINISHED, get_format, keyspace_config},
 };
 
 /// Migrates the database in `dir` if it has format 1, and returns whether it did. An interrupted

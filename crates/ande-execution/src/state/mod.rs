@@ -34,6 +34,7 @@ mod entries;
 mod error;
 mod eviction;
 mod export;
+mod format;
 mod historic_trie;
 mod import;
 mod leaves;

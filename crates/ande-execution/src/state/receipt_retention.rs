@@ -6,29 +6,32 @@ use super::{
     BLOCK_HASHES, StateError, StateOptions,
     codec::{Table, get_u64},
     disk::{Batch, DiskView, OLDEST_RECEIPTS, RECEIPT_BYTES},
-    writer::{Job, PRUNED_AT_ONCE},
 };
 
+/// Maximum number of old blocks that each new block prunes. Above one, so that pruning catches up
+/// after retention is shortened, and small, so that no write takes long.
+pub(super) const PRUNED_AT_ONCE: u64 = 4;
 /// Maximum number of blocks whose receipts each new block prunes because of their total size. It is
 /// large, because a flood of logs must be able to displace years of small blocks.
 const DISPLACED_AT_ONCE: u64 = 256;
 
-/// Prunes the receipts that the block of `job` moves out of retention, in that block's batch.
-/// Receipts from block `kept_from` on stay.
+/// Prunes the receipts that block `number` moves out of retention, in that block's batch.
+/// `receipt_bytes` is the size of the block's own receipts. Receipts from block `kept_from` on stay.
 pub(super) fn prune_receipts(
     view: &DiskView,
     batch: &mut Batch<'_>,
-    job: &Job,
+    number: u64,
+    receipt_bytes: usize,
     options: &StateOptions,
     kept_from: u64,
 ) -> Result<(), StateError> {
-    let (number, oldest) = (job.meta.number, view.oldest_receipts()?);
+    let oldest = view.oldest_receipts()?;
     let by_age = options.receipt_blocks.map_or(0, |kept| number.saturating_sub(kept));
     let mut end = by_age.min(kept_from).min(oldest.saturating_add(PRUNED_AT_ONCE)).max(oldest);
     // Only a store without history starts to count, so that no upgrade deletes what a node has kept.
     let starts = options.receipt_bytes.is_some() && number <= oldest + 1;
     if let Some(stored) = view.read(Table::Meta, RECEIPT_BYTES, get_u64)?.or(starts.then_some(0)) {
-        let mut total = stored + job.receipts.len() as u64;
+        let mut total = stored + receipt_bytes as u64;
         total = total.saturating_sub(size_of(view, oldest..end)?);
         // Reading a state needs the receipts of its block.
         let needed = view.oldest()?.min(kept_from).min(oldest.saturating_add(DISPLACED_AT_ONCE));

@@ -20,7 +20,7 @@ use super::{
     },
     delta::AccountDelta,
     disk::{Batch, Disk, DiskView, HEAD, OLDEST, missing},
-    receipt_retention::prune_receipts,
+    receipt_retention::{PRUNED_AT_ONCE, prune_receipts},
     subtrie_diff::changed_subtries,
     subtries::Prefix,
     world::World,
@@ -263,10 +263,6 @@ fn put_history(batch: &mut Batch<'_>, job: &Job) {
     batch.put(Table::Changes, &number.to_be_bytes(), changed);
 }
 
-/// Maximum number of old blocks that each new block prunes. Above one, so that pruning catches up
-/// after retention is shortened, and small, so that no write takes long.
-pub(super) const PRUNED_AT_ONCE: u64 = 4;
-
 /// Prunes the history and receipts that the block of `job` moves out of retention, in that block's
 /// batch.
 fn prune(
@@ -281,7 +277,7 @@ fn prune(
     // The keys of this block itself are not on disk yet.
     let wanted = number.saturating_sub(options.history_blocks).min(number.saturating_sub(1));
     let new = wanted.min(kept_from).min(oldest.saturating_add(PRUNED_AT_ONCE));
-    prune_receipts(&view, batch, job, options, kept_from)?;
+    prune_receipts(&view, batch, number, job.receipts.len(), options, kept_from)?;
     if new > oldest {
         failpoint_blocking("state-before-prune");
         prune_history(&view, batch, oldest, new)?;

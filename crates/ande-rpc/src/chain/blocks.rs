@@ -1,6 +1,6 @@
 //! Blocks and transactions in Ethereum's JSON form.
 
-use std::{num::NonZeroUsize, ops::RangeInclusive, sync::Arc};
+use std::{ops::RangeInclusive, sync::Arc};
 
 use alloy::{
     consensus::{
@@ -8,88 +8,26 @@ use alloy::{
         transaction::{Recovered, SignerRecoverable as _},
     },
     eips::{Decodable2718 as _, eip4895::Withdrawals},
-    rpc::types::{Block, BlockTransactions, Header, Transaction},
+    rpc::types::{Block, BlockTransactions, Transaction},
 };
-use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
-use alloy_rlp::{Decodable as _, Encodable as _};
+use alloy_primitives::{Address, Bytes};
+use alloy_rlp::Encodable as _;
 use ande_execution::BlockReceipts;
 use ande_primitives::{Commit, Height, Transactions};
-use lru::LruCache;
-use parking_lot::Mutex;
 
-use super::{Reference, TimedBlock};
+use super::{Reference, TimedBlock, headers::{Sealed, eth_header}};
 use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.
 const INLINE_TRANSACTIONS: usize = 16;
-/// Headers kept in memory, less than a kilobyte each.
-const CACHED_HEADERS: NonZeroUsize = NonZeroUsize::MIN.saturating_add(19_999);
 /// Bytes of stored blocks read at once while headers are gathered.
 const CHUNK_BYTES: usize = 8 << 20;
-
-/// Decodes the Ethereum header of a block.
-fn eth_header(mut execution: &[u8]) -> Result<EthHeader, RpcError> {
-    EthHeader::decode(&mut execution).map_err(|error| {
-        tracing::error!(%error, "a stored execution header cannot be decoded");
-        RpcError::Internal("a stored block cannot be decoded")
-    })
-}
-
-/// A header with its hash, and the time of its consensus header.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Sealed {
-    pub(crate) hash: B256,
-    pub(crate) header: EthHeader,
-    pub(crate) timestamp_ms: u64,
-}
-
-impl Sealed {
-    /// Seals the header of a block that has no consensus header: the genesis, or a simulated block.
-    pub(crate) fn new(hash: B256, header: EthHeader) -> Arc<Self> {
-        Arc::new(Self { hash, timestamp_ms: header.timestamp.saturating_mul(1_000), header })
-    }
-
-    pub(crate) fn of(block: &ande_primitives::Block) -> Result<Arc<Self>, RpcError> {
-        let (hash, header) = (keccak256(&block.execution), eth_header(&block.execution)?);
-        Ok(Arc::new(Self { hash, header, timestamp_ms: block.header.timestamp_ms }))
-    }
-
-    /// As `newHeads` and blocks show it.
-    pub(crate) fn rpc_header(&self, size: Option<usize>) -> Header {
-        Header {
-            hash: self.hash,
-            inner: self.header.clone(),
-            total_difficulty: None,
-            size: size.map(U256::from),
-        }
-    }
-}
 
 /// A block as it is stored.
 #[derive(Clone, Debug)]
 pub(crate) struct Body {
     pub(crate) sealed: Arc<Sealed>,
     pub(crate) transactions: Transactions,
-}
-
-/// Headers by number. Certified blocks never change.
-#[derive(Debug)]
-pub(crate) struct HeaderCache(Mutex<LruCache<u64, Arc<Sealed>>>);
-
-impl Default for HeaderCache {
-    fn default() -> Self {
-        Self(Mutex::new(LruCache::new(CACHED_HEADERS)))
-    }
-}
-
-impl HeaderCache {
-    fn get(&self, number: u64) -> Option<Arc<Sealed>> {
-        self.0.lock().get(&number).cloned()
-    }
-
-    fn put(&self, sealed: &Arc<Sealed>) {
-        self.0.lock().put(sealed.header.number, sealed.clone());
-    }
 }
 
 impl Context {

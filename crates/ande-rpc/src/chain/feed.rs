@@ -12,22 +12,18 @@ use ande_execution::BlockReceipts;
 use ande_primitives::Height;
 use parking_lot::Mutex;
 use tokio::sync::broadcast;
-use tokio_util::sync::CancellationToken;
 
 use super::{LogFilter, Sealed, matching_logs};
-use crate::{RpcError, context::Context};
 
 /// Blocks that wait for the slowest listener before it loses some.
 const CAPACITY: usize = 256;
-/// Pause between looks whether a stored block is applied.
-const APPLY_POLL: Duration = Duration::from_millis(2);
 
 /// A new block.
 #[derive(Debug)]
 pub(crate) struct Fresh {
     pub(crate) sealed: Arc<Sealed>,
     pub(crate) hashes: Vec<B256>,
-    index: HashSet<B256>,
+    pub(super) index: HashSet<B256>,
     pub(crate) receipts: Option<Arc<BlockReceipts>>,
 }
 
@@ -57,9 +53,9 @@ impl Fresh {
 /// Tells of every block once, in order.
 #[derive(Debug)]
 pub(crate) struct Feed {
-    listeners: broadcast::Sender<Arc<Fresh>>,
+    pub(super) listeners: broadcast::Sender<Arc<Fresh>>,
     /// The head before anything was served.
-    start: Height,
+    pub(super) start: Height,
     /// The highest block since, and when it was first seen.
     last: Mutex<Option<(Height, Instant)>>,
 }
@@ -81,57 +77,13 @@ impl Feed {
     }
 
     /// When the highest block came, which may be this one.
-    fn note(&self, height: Height) -> Option<Instant> {
+    pub(super) fn note(&self, height: Height) -> Option<Instant> {
         let mut last = self.last.lock();
         if height > last.map_or(self.start, |(known, _)| known) {
             *last = Some((height, Instant::now()));
         }
         last.map(|(_, came)| came)
     }
-}
-
-/// Feeds until `shutdown`.
-pub(crate) async fn feed(context: Arc<Context>, shutdown: CancellationToken) {
-    let mut stored = context.stored_heads();
-    // Blocks may be stored and not yet applied, or have come before this task ran.
-    stored.mark_changed();
-    let mut last = context.feed.start;
-    loop {
-        tokio::select! {
-            () = shutdown.cancelled() => return,
-            changed = stored.changed() => if changed.is_err() { return },
-        }
-        let latest = stored.borrow_and_update().latest;
-        while last < latest {
-            let next = last.next();
-            while context.heads().latest < next {
-                if shutdown.is_cancelled() {
-                    return;
-                }
-                tokio::time::sleep(APPLY_POLL).await;
-            }
-            context.feed.note(next);
-            // Without a listener there is nothing to prepare.
-            if context.feed.listeners.receiver_count() > 0 {
-                match prepare(&context, next).await {
-                    Ok(Some(fresh)) => drop(context.feed.listeners.send(Arc::new(fresh))),
-                    Ok(None) => tracing::error!(height = next.0, "a new block is not stored"),
-                    Err(error) => {
-                        tracing::error!(height = next.0, %error, "a new block cannot be read");
-                    }
-                }
-            }
-            last = next;
-        }
-    }
-}
-
-async fn prepare(context: &Context, height: Height) -> Result<Option<Fresh>, RpcError> {
-    let Some(body) = context.body(height).await? else { return Ok(None) };
-    let receipts = context.receipts_if_any(height.0).await?;
-    let hashes = body.transactions.hashes().to_vec();
-    let index = hashes.iter().copied().collect();
-    Ok(Some(Fresh { sealed: body.sealed, hashes, index, receipts }))
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 mod blocks;
 mod feed;
+mod feed_task;
+mod headers;
 mod logs;
 mod milliseconds;
 mod reference;
@@ -9,8 +11,10 @@ mod state;
 mod transactions;
 
 pub(crate) use self::{
-    blocks::{Body, HeaderCache, Sealed, block_rlp, envelope, eth_block, eth_transaction},
-    feed::{Feed, Fresh, feed},
+    blocks::{Body, block_rlp, envelope, eth_block, eth_transaction},
+    feed::{Feed, Fresh},
+    feed_task::feed,
+    headers::{HeaderCache, Sealed},
     logs::{LOG_OVERHEAD, LogFilter, json_size, logs_of, matching_logs},
     milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,

@@ -1,6 +1,6 @@
 //! What transactions cost: suggestions and history.
 
-use std::{num::NonZeroUsize, sync::Arc};
+use std::sync::Arc;
 
 use alloy::{
     consensus::{Header, Transaction as _},
@@ -10,8 +10,6 @@ use alloy::{
 use alloy_primitives::{U64, U256};
 use ande_execution::BlockReceipts;
 use ande_primitives::Height;
-use lru::LruCache;
-use parking_lot::Mutex;
 
 use super::{
     args::{Args, missing},
@@ -21,6 +19,7 @@ use crate::{
     RpcError,
     chain::{Body, Reference, envelope},
     context::Context,
+    fee_cache::Paid,
 };
 
 /// Most blocks of one history, as in geth.
@@ -40,29 +39,6 @@ const PERCENTILE: usize = 60;
 const MAX_TIP: u128 = 500_000_000_000;
 /// A block is full if it uses this percentage of its gas limit.
 const FULL_PERCENT: u64 = 90;
-/// Blocks whose tips are kept.
-const CACHED_BLOCKS: NonZeroUsize = NonZeroUsize::MIN.saturating_add(63);
-
-/// Tip and gas of one transaction, ordered by tip.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Paid {
-    tip: u128,
-    gas: u64,
-}
-
-/// Tips of blocks, which never change, and the last result of sampling them.
-#[derive(Debug)]
-pub(crate) struct FeeCache {
-    paid: Mutex<LruCache<u64, Arc<[Paid]>>>,
-    /// By the latest block and by whether fees are on.
-    sampled: Mutex<Option<((u64, bool), u128)>>,
-}
-
-impl Default for FeeCache {
-    fn default() -> Self {
-        Self { paid: Mutex::new(LruCache::new(CACHED_BLOCKS)), sampled: Mutex::default() }
-    }
-}
 
 /// What was paid in a block, ascending by tip.
 async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {

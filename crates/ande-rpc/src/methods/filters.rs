@@ -1,10 +1,6 @@
-//! Filters of polling clients: a bounded number, forgotten when nobody asks.
+//! The methods that create, poll and remove filters.
 
-use std::{
-    collections::HashMap,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::sync::Arc;
 
 use alloy::{
     eips::BlockNumberOrTag::Number,
@@ -12,7 +8,6 @@ use alloy::{
 };
 use alloy_primitives::B256;
 use jsonrpsee::types::Request;
-use parking_lot::Mutex;
 use serde::Deserialize;
 use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 
@@ -21,120 +16,21 @@ use crate::{
     RpcError,
     chain::{LogFilter, Timed, eth_transaction},
     context::Context,
+    filter_table::{Kind, Marks, not_found},
 };
 
 /// Most hashes of one answer.
 const MAX_HASHES: u64 = 10_000;
-
-/// What a filter waits for.
-#[derive(Debug)]
-enum Kind {
-    Blocks,
-    Logs(Box<LogFilter>),
-    Transactions { arrivals: Receiver<B256>, full: bool },
-}
-
-#[derive(Debug)]
-struct Entry {
-    kind: Kind,
-    /// First block that was not told of.
-    next: u64,
-    touched: Instant,
-    places: usize,
-}
-
-/// How far filters had told before their polls. Unless the answers are [sent](Self::sent), their blocks or logs are told
-/// again. Pending transactions are not kept for that.
-#[derive(Debug)]
-pub(crate) struct Marks<'a> {
-    filters: &'a Filters,
-    next: Vec<(String, u64)>,
-}
 
 impl Marks<'_> {
     /// Marks the filter, if this call is a poll of one.
     pub(crate) fn before(&mut self, call: &Request<'_>) {
         if call.method == FILTER_CHANGES
             && let Ok(id) = Args::parse(&call.params(), 1).and_then(|args| FilterId::of(&args))
-            && let Ok(next) = self.filters.with(&id, |entry| entry.next)
         {
-            self.next.push((id, next));
+            self.mark(id);
         }
     }
-
-    pub(crate) fn sent(mut self) {
-        self.next.clear();
-    }
-}
-
-impl Drop for Marks<'_> {
-    fn drop(&mut self) {
-        for (id, next) in &self.next {
-            let _ = self.filters.with(id, |entry| entry.next = entry.next.min(*next));
-        }
-    }
-}
-
-/// The filters of all clients. Their names cannot be guessed.
-#[derive(Debug)]
-pub(crate) struct Filters {
-    entries: Mutex<HashMap<String, Entry>>,
-    most: usize,
-    lifetime: Duration,
-}
-
-impl Filters {
-    pub(crate) fn new(most: usize, lifetime: Duration) -> Self {
-        Self { entries: Mutex::default(), most, lifetime }
-    }
-
-    fn insert(&self, kind: Kind, next: u64) -> Result<String, RpcError> {
-        let places = match &kind {
-            Kind::Logs(filter) => filter.weight(),
-            _ => 1,
-        };
-        let now = Instant::now();
-        let mut entries = self.entries.lock();
-        let taken = |entries: &HashMap<String, Entry>| -> usize {
-            entries.values().map(|entry| entry.places).sum()
-        };
-        if taken(&entries) + places > self.most {
-            entries.retain(|_, entry| now.duration_since(entry.touched) < self.lifetime);
-            if taken(&entries) + places > self.most {
-                return Err(RpcError::TooLarge("too many filters".into()));
-            }
-        }
-        let id = format!("{:#x}", rand::random::<u128>());
-        entries.insert(id.clone(), Entry { kind, next, touched: now, places });
-        Ok(id)
-    }
-
-    fn remove(&self, id: &str) -> bool {
-        let removed = self.entries.lock().remove(id);
-        removed.is_some_and(|entry| entry.touched.elapsed() < self.lifetime)
-    }
-
-    pub(crate) const fn marks(&self) -> Marks<'_> {
-        Marks { filters: self, next: Vec::new() }
-    }
-
-    /// Works on a living filter and keeps it alive.
-    fn with<T>(&self, id: &str, work: impl FnOnce(&mut Entry) -> T) -> Result<T, RpcError> {
-        let mut entries = self.entries.lock();
-        let now = Instant::now();
-        if let Some(entry) = entries.get_mut(id) {
-            if now.duration_since(entry.touched) < self.lifetime {
-                entry.touched = now;
-                return Ok(work(entry));
-            }
-            entries.remove(id);
-        }
-        Err(not_found())
-    }
-}
-
-fn not_found() -> RpcError {
-    RpcError::Failed("filter not found".into())
 }
 
 /// Filter ids are what this node gave out; a number names none of them.
@@ -300,29 +196,3 @@ fn pooled(context: &Context, hashes: &[B256]) -> Result<Vec<Transaction>, RpcErr
     waiting.map(|raw| eth_transaction(&raw, None, None)).collect()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn filters_are_few_and_die_of_silence() {
-        let filters = Filters::new(3, Duration::from_secs(60));
-        let first = filters.insert(Kind::Blocks, 1).unwrap();
-        assert!(first.starts_with("0x") && first.len() > 20, "{first}");
-        let addresses: Vec<_> = (0..33u8).map(alloy_primitives::Address::repeat_byte).collect();
-        let filter = alloy::rpc::types::Filter::new().address(addresses);
-        let wide = LogFilter { filter, positions: 0 };
-        filters.insert(Kind::Logs(Box::new(wide)), 1).unwrap();
-        assert!(matches!(filters.insert(Kind::Blocks, 1), Err(RpcError::TooLarge(_))));
-        assert_eq!(filters.with(&first, |entry| entry.next), Ok(1));
-        assert!(filters.remove(&first));
-        assert!(!filters.remove(&first));
-        assert_eq!(filters.with(&first, |_| ()), Err(not_found()));
-
-        let filters = Filters::new(1, Duration::ZERO);
-        let old = filters.insert(Kind::Blocks, 1).unwrap();
-        assert!(filters.with(&old, |_| ()).is_err());
-        filters.insert(Kind::Blocks, 1).unwrap();
-        filters.insert(Kind::Blocks, 1).unwrap();
-    }
-}

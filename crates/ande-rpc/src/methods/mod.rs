@@ -35,7 +35,7 @@ use serde::Serialize;
 
 use self::args::Args;
 pub(crate) use self::{
-    args::MAX_VALUES, fee_summary::summary as fee_summary, fees::FeeCache, filters::Filters,
+    args::MAX_VALUES, fee_summary::summary as fee_summary,
     submit::counted, subscriptions::HexIds,
 };
 pub use self::{fee_summary::needs_fund, openrpc::openrpc};

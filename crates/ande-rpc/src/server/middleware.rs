@@ -1,9 +1,8 @@
 //! Middleware around every JSON-RPC call: limits, metrics and batches.
 
-use std::{borrow::Cow, collections::HashSet, future::Future, sync::Arc, time::Duration};
+use std::{borrow::Cow, future::Future, sync::Arc, time::Duration};
 
 use ande_http::{Client, Room, Shed, Unsent};
-use ande_telemetry::{MethodLabels, Metrics};
 use futures::stream::{FuturesOrdered, StreamExt as _};
 use jsonrpsee::{
     core::middleware::{Batch, BatchEntry, BatchEntryErr, Notification, RpcServiceT},
@@ -12,10 +11,9 @@ use jsonrpsee::{
 };
 use tokio::sync::Semaphore;
 
-use super::{parameter_budget::ParameterBudget, transaction_batch::TransactionBatch};
+use super::{calls::{Calls, timed_out}, transaction_batch::TransactionBatch};
 use crate::{
-    Namespace, RpcLimits,
-    context::Context,
+    Namespace,
     error_codes,
     methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
@@ -27,8 +25,6 @@ pub(crate) const NO_ROOM: &str = "too many large responses are waiting for their
 /// Message for a request that is rejected because of overload.
 pub(crate) const TOO_MANY: &str = "too many requests at the same time";
 
-/// The methods that submit transactions.
-const WRITES: [&str; 2] = [SEND, WAITING];
 /// Message for a transaction sent to a read-only node. IPPAN-L2's followers use the same text.
 const READS_ONLY: &str = "not leader - reads only";
 
@@ -43,43 +39,6 @@ pub(crate) struct Unauthorized;
 /// Message for an `admin_*` call that lacks the token.
 const NEEDS_TOKEN: &str = "unauthorized: send the token of ops.admin_token_file, by default admin.token in \
     the data directory, as `Authorization: Bearer TOKEN`";
-
-/// State shared by the calls of all clients.
-pub(crate) struct Calls {
-    pub(crate) methods: HashSet<&'static str>,
-    /// Bounds the admitted calls of all clients, because a WebSocket client may pipeline calls.
-    pub(crate) admitted: Semaphore,
-    pub(crate) working: Semaphore,
-    pub(crate) parameters: ParameterBudget,
-    pub(crate) context: Arc<Context>,
-}
-
-impl Calls {
-    pub(crate) fn limits(&self) -> &RpcLimits {
-        &self.context.services.limits
-    }
-
-    fn metrics(&self) -> &Metrics {
-        &self.context.services.metrics
-    }
-
-    pub(super) fn forbids(&self, method: &str) -> bool {
-        self.context.services.apis.read_only && WRITES.contains(&method)
-    }
-
-    fn count(&self, method: &'static str, answer: &MethodResponse, took: Duration) {
-        let labels = MethodLabels { method };
-        self.metrics().rpc_requests.inc(&labels);
-        if answer.is_error() {
-            self.metrics().rpc_errors.inc(&labels);
-        }
-        self.metrics().rpc_duration.observe(took);
-    }
-
-    fn shed(&self, reason: Shed) {
-        self.metrics().rpc_shed.inc(&reason.labels());
-    }
-}
 
 /// Wraps the dispatcher for one HTTP request or one WebSocket: metrics, a time limit, geth's text
 /// for unknown methods, and batches whose calls overlap.
@@ -342,10 +301,6 @@ fn within(
 
 fn size(answer: &MethodResponse) -> usize {
     answer.as_json().get().len()
-}
-
-pub(super) fn timed_out() -> ErrorObjectOwned {
-    error(error_codes::UNAVAILABLE, "request timed out".into())
 }
 
 fn no_room(id: Id<'_>) -> MethodResponse {

@@ -3,6 +3,7 @@
 
 mod access;
 mod call_ids;
+mod calls;
 mod fee_metrics;
 mod front;
 #[cfg(feature = "fuzzing")]

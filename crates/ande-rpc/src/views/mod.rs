@@ -7,6 +7,7 @@ mod committee;
 mod duties;
 mod fees;
 mod forced;
+mod millis;
 mod problem;
 mod readiness;
 mod recent_blocks;

@@ -12,7 +12,7 @@ use ande_signing::Role;
 use ande_store::{BatchState, BatchSummary};
 use serde_json::{Value, json};
 
-use super::{Check, Readiness, state_name, turn::Turn};
+use super::{Check, Readiness, millis::millis, state_name, turn::Turn};
 use crate::context::{Audience, Context};
 
 /// Recent batches that are counted by state.
@@ -377,6 +377,3 @@ const fn phase(phase: &EnginePhase) -> &'static str {
     }
 }
 
-pub(super) fn millis(duration: std::time::Duration) -> u64 {
-    u64::try_from(duration.as_millis()).unwrap_or(u64::MAX)
-}

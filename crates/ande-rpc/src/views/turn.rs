@@ -3,7 +3,7 @@
 use ande_clock::now_ms;
 use ande_primitives::{Height, ScheduleMode, ScheduleRules};
 
-use super::status::millis;
+use super::millis::millis;
 use crate::context::Context;
 
 /// The blocks of one window. It ends after a number of them, so only its beginning is certain. Times are

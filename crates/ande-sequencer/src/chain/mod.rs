@@ -6,6 +6,7 @@
 //! [`replay`]).
 
 mod application;
+mod block_rules;
 mod build;
 mod candidate_rules;
 mod client_block;
@@ -18,6 +19,7 @@ mod ordering;
 mod pace;
 mod replay;
 mod sole_budget;
+mod stage;
 mod startup;
 mod store_index;
 mod tip;

@@ -11,24 +11,7 @@ use ande_primitives::{Header, with_causes};
 use ande_store::StoreError;
 use ande_txpool::check_type;
 
-use super::{
-    Chain, Ordering,
-    candidate_rules::{check_candidate, check_time},
-    fee_reports::check_payee,
-    forced_entries::check_outcomes,
-    frame::BlockRules,
-    ordering::{base_fee, validate_order},
-    tip::{Tip, earliest_after},
-};
-
-/// The stage at which a block is validated.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stage {
-    /// A proposed block, on which this node may vote.
-    Candidate,
-    /// A block that a quorum has already certified.
-    Certified,
-}
+use super::{Chain, Ordering, candidate_rules::{check_candidate, check_time}, fee_reports::check_payee, forced_entries::check_outcomes, block_rules::BlockRules, ordering::{base_fee, validate_order}, stage::Stage, tip::{Tip, earliest_after}};
 
 impl Chain {
     /// Validates a block on the tip, executes it and stores it. `Err` is the verdict to return.

@@ -14,6 +14,7 @@ mod peek;
 mod prestate;
 mod struct_logs;
 mod tracer;
+mod transaction;
 
 use alloy_consensus::Header;
 use alloy_evm::{Evm as _, IntoTxEnv as _};
@@ -22,11 +23,8 @@ use alloy_rpc_types_trace::{geth::GethDebugTracingOptions, parity::TraceResults}
 use revm::context_interface::result::{EVMError, ResultAndState};
 use serde::Serialize;
 
-use self::{parity::ParityTracer, tracer::Transaction};
-pub use self::{
-    parity::TraceTypes,
-    tracer::{Position, Trace, Tracer, Transaction as TracedTransaction},
-};
+use self::{parity::ParityTracer, transaction::Transaction};
+pub use self::{parity::TraceTypes, transaction::{Position, Transaction as TracedTransaction}, tracer::{Trace, Tracer}};
 use super::{
     CallError, CallRequest, EvmReader,
     call::Message,

@@ -2,14 +2,12 @@
 
 use std::{collections::BTreeMap, fmt::Debug};
 
-use alloy_evm::{Evm as _, EvmEnv, eth::EthEvmContext};
-use alloy_primitives::B256;
+use alloy_evm::{Evm as _, eth::EthEvmContext};
 use alloy_rpc_types_trace::geth::{
     FourByteFrame, GethDebugTracingOptions, GethDefaultTracingOptions, NoopFrame, StateGasTrace,
 };
 use revm::{
     DatabaseRef, Inspector,
-    context::TxEnv,
     context_interface::{DBErrorMarker, result::EVMError},
     database_interface::WrapDatabaseRef,
     inspector::NoOpInspector,
@@ -26,38 +24,12 @@ use super::{
     flat::{FlatCall, FlatConfig, flatten},
     prestate::{Prestate, PrestateConfig, prestate},
     struct_logs::{StructLogger, StructLogs},
+    transaction::Transaction,
 };
-use crate::evm::precompiles::PrecompileOverrides;
 
 /// The names of all tracers, for the error about an unknown one.
 const NAMES: &str = "callTracer, flatCallTracer, prestateTracer, erc7562Tracer, 4byteTracer, \
                      stateGasTracer, noopTracer and muxTracer";
-
-/// A transaction or call with its environment.
-#[derive(Clone, Debug)]
-pub struct Transaction {
-    /// The block and the rules.
-    pub env: EvmEnv,
-    /// The transaction itself.
-    pub tx: TxEnv,
-    /// Precompiles that the request moved or replaced.
-    pub precompiles: PrecompileOverrides,
-    /// `None` for a call.
-    pub position: Option<Position>,
-}
-
-/// The position of a transaction in its block.
-#[derive(Clone, Copy, Debug)]
-pub struct Position {
-    /// Hash of the block.
-    pub block_hash: B256,
-    /// Hash of the transaction.
-    pub tx_hash: B256,
-    /// Index of the transaction.
-    pub index: usize,
-    /// Number of logs of the transactions before it.
-    pub first_log: usize,
-}
 
 /// The result of a tracer. It serializes to geth's JSON.
 #[derive(Clone, Debug, Serialize)]
