@@ -15,6 +15,9 @@ mod signer;
 
 use crate::Alert;
 
+/// The labels of the node that most test cases break.
+const NODE_4: &[(&str, &str)] = &[("job", "sequencer"), ("instance", "node-4")];
+
 /// The alerts by group.
 pub const ALERTS: &[(&str, &[Alert])] = &[
     ("nodes", nodes::ALERTS),

@@ -1,8 +1,7 @@
 //! Alerts about node processes, their machines and the monitoring stack.
 
+use super::NODE_4;
 use crate::{Alert, Case, Severity::*};
-
-const NODE_4: &[(&str, &str)] = &[("job", "sequencer"), ("instance", "node-4")];
 
 pub(super) const ALERTS: &[Alert] = &[
     Alert {
