@@ -81,17 +81,13 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// * `forced-as-messages`: the validator treats forced transactions as bridge messages and raises
 ///   no alarm.
 /// * `judge-lighter`: the validator votes against all proposers with less weight than its own.
-/// * `propose-later-round`: the proposer proposes the block of its second turn in its first.
-/// * `claim-earlier-round`: the proposer gives a new block a lock round.
-pub const FAULTS: [&str; 8] = [
+pub const FAULTS: [&str; 6] = [
     "execute-balance",
     "sign-twice",
     "build-without-forced",
     "censor-senders",
     "forced-as-messages",
     "judge-lighter",
-    "propose-later-round",
-    "claim-earlier-round",
 ];
 
 /// Whether the named fault is armed.

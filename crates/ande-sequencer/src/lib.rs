@@ -45,6 +45,8 @@
 mod chain;
 mod config;
 mod error;
+#[cfg(feature = "failpoints")]
+pub mod faults;
 mod network;
 mod pool;
 

@@ -15,6 +15,8 @@
 //! * One process at a time opens a file.
 
 mod error;
+#[cfg(feature = "failpoints")]
+pub mod faults;
 mod file;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;

@@ -4,7 +4,7 @@ use std::{io, path::Path, sync::Arc};
 
 use alloy_primitives::{Address, B256, Bytes};
 use ande_consensus_api::{ConsensusSigner, HighWater, SignError, SlashingProtection, VoteHistory};
-use ande_failpoint::{corrupts, failpoint_blocking};
+use ande_failpoint::failpoint_blocking;
 use ande_primitives::{BatchHeader, Checkpoint, Domain, Era, Height, Signature, Vote};
 use async_trait::async_trait;
 use parking_lot::Mutex;
@@ -166,7 +166,6 @@ impl GuardedSigner {
         let key = self.key.clone();
         self.with_guard(move |guard| match decide(&guard.rules) {
             Decision::Release(signature) => Ok(signature),
-            Decision::Reject(_) if corrupts("sign-twice") => key.sign_digest(digest),
             Decision::Reject(reason) => Err(SignError::Refused { what, reason }),
             Decision::Sign => {
                 let signature = key.sign_digest(digest)?;

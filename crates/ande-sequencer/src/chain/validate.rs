@@ -4,14 +4,23 @@ use alloy_rlp::Encodable as _;
 use ande_clock::now_ms;
 use ande_consensus_api::{Candidate, StartHeight, Verdict};
 use ande_execution::{ExecutionError, ForcedInput, Payload, PayloadStatus};
-use ande_failpoint::{corrupts, failpoint};
+use ande_failpoint::failpoint;
 use ande_fees::ClosingCall;
 use ande_forks::Fork;
 use ande_primitives::{Header, with_causes};
 use ande_store::StoreError;
 use ande_txpool::check_type;
 
-use super::{Chain, Ordering, candidate_rules::{check_candidate, check_time}, fee_reports::check_payee, forced_entries::check_outcomes, block_rules::BlockRules, ordering::{base_fee, validate_order}, stage::Stage, tip::{Tip, earliest_after}};
+use super::{
+    Chain, Ordering,
+    block_rules::BlockRules,
+    candidate_rules::{check_candidate, check_time},
+    fee_reports::check_payee,
+    forced_entries::check_outcomes,
+    ordering::{base_fee, validate_order},
+    stage::Stage,
+    tip::{Tip, earliest_after},
+};
 
 impl Chain {
     /// Validates a block on the tip, executes it and stores it. `Err` is the verdict to return.
@@ -24,13 +33,6 @@ impl Chain {
         let tip = *self.tip.lock();
         if tip.parent != start.parent {
             return Err(Verdict::Unknown(format!("the tip moved to {}", tip.parent.height)));
-        }
-        let weight = |signer| start.set.committee.get(signer).map(|member| member.weight);
-        if stage == Stage::Candidate
-            && corrupts("judge-lighter")
-            && weight(candidate.block.header.proposer) < weight(self.parts.signer)
-        {
-            return Err(Verdict::Invalid("its proposer has less weight than this node".to_owned()));
         }
         let config = &self.parts.config;
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
