@@ -7,7 +7,10 @@ use clap::{Parser, builder::RangedU64ValueParser};
 use eyre::Result;
 use serde::Serialize;
 
-use crate::contracts::{load::Load, options::{ContractOptions, OTHER_BENCHMARKS}};
+use crate::contracts::{
+    load::Load,
+    options::{ContractOptions, OTHER_BENCHMARKS},
+};
 
 /// Measures gas per second on published contracts (ERC-20, Uniswap, ERC-721, ERC-4337) and the rate of
 /// reads: one node and four validators, beside anvil, ethrex and bare revm.

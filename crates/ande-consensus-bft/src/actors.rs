@@ -8,14 +8,41 @@ use async_trait::async_trait;
 use malachitebft_app::spawn::{spawn_node_actor, spawn_sync_actor};
 use malachitebft_config::ConsensusConfig;
 use malachitebft_core_types::{CommitCertificate, SignedMessage, ThresholdParams, ValuePayload};
-use malachitebft_engine::{consensus::{Consensus, ConsensusParams, ConsensusRef}, host::{HostMsg, HostRef}, network::{NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef}, node::NodeRef, sync::SyncMsg, util::{events::TxEvent, output_port::{OutputPort, OutputPortSubscriberTrait as _}, streaming::StreamContent}};
+use malachitebft_engine::{
+    consensus::{Consensus, ConsensusParams, ConsensusRef},
+    host::{HostMsg, HostRef},
+    network::{NetworkEvent, NetworkIdentity, NetworkMsg, NetworkRef},
+    node::NodeRef,
+    sync::SyncMsg,
+    util::{
+        events::TxEvent,
+        output_port::{OutputPort, OutputPortSubscriberTrait as _},
+        streaming::StreamContent,
+    },
+};
 use malachitebft_metrics::{Metrics, SharedRegistry};
 use malachitebft_sync::{PeerId, Response};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef};
-use tokio::{sync::{mpsc::{self, error::TrySendError}, watch}, task::JoinHandle, time::Instant};
+use tokio::{
+    sync::{
+        mpsc::{self, error::TrySendError},
+        watch,
+    },
+    task::JoinHandle,
+    time::Instant,
+};
 use tracing::warn;
 
-use crate::{codec::Codec, config::BftConfig, validator_address::Address, context::{BlockHash, Ctx, Height, Proposal, Vote}, network::{Network, Progress, QUEUED_PER_HEIGHT}, platform::Machine, signing::{EngineSigner, EngineVerifier, LoggedSigner, ReplayFilter}, wire::ProposalPart};
+use crate::{
+    codec::Codec,
+    config::BftConfig,
+    context::{BlockHash, Ctx, Height, Proposal, Vote},
+    network::{Network, Progress, QUEUED_PER_HEIGHT},
+    platform::Machine,
+    signing::{EngineSigner, EngineVerifier, LoggedSigner, ReplayFilter},
+    validator_address::Address,
+    wire::ProposalPart,
+};
 
 /// How long an actor may take to stop before it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);

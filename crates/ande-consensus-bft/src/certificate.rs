@@ -1,9 +1,15 @@
 //! Converts between the chain's certificates and Malachite's.
 
 use ande_primitives::{Certificate, CommitSignature, Epoch, Era, Height, Round};
-use malachitebft_core_types::{CommitCertificate, ExtendedCommitCertificate, ExtendedCommitSignature, Round as EngineRound};
+use malachitebft_core_types::{
+    CommitCertificate, ExtendedCommitCertificate, ExtendedCommitSignature, Round as EngineRound,
+};
 
-use crate::{context::{self, BlockHash, Ctx}, validator_address::Address, scheme::EngineSignature};
+use crate::{
+    context::{self, BlockHash, Ctx},
+    scheme::EngineSignature,
+    validator_address::Address,
+};
 
 /// Converts Malachite's certificate, sorting the signatures by signer.
 pub(crate) fn to_chain(

@@ -11,9 +11,13 @@ use alloy_primitives::B256;
 use ande_consensus_api::StartHeight;
 use ande_primitives::{EpochSet, Height as ChainHeight, Skip};
 use bytes::Bytes;
-use malachitebft_core_types::{Context, NilOrVal, Round, SignedExtension, Timeout, VoteType, VotingPower};
+use malachitebft_core_types::{
+    Context, NilOrVal, Round, SignedExtension, Timeout, VoteType, VotingPower,
+};
 
-use crate::{scheme::Secp256k1, timeouts::RoundTimeouts, validator_address::Address, wire::ProposalPart};
+use crate::{
+    scheme::Secp256k1, timeouts::RoundTimeouts, validator_address::Address, wire::ProposalPart,
+};
 
 /// Height of the chain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

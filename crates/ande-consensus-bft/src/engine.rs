@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use ande_consensus_api::{Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, SeenVotes, View};
+use ande_consensus_api::{
+    Application, ConsensusSigner, EngineError, EnginePhase, OrderingEngine, PeerAddress, SeenVotes,
+    View,
+};
 use ande_primitives::NodeId;
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -12,7 +15,17 @@ use tokio::sync::{mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{error, info};
 
-use crate::{BftConfig, ShareLinks, actors::{Actors, Parts}, address::{keypair, peer_id}, codec::Codec, validator_address::Address, height_sets::HeightSets, platform::{Machine, Platform, System, WalStorage}, service::Service, signing::{EarlierVotes, EngineSigner, EngineVerifier}};
+use crate::{
+    BftConfig, ShareLinks,
+    actors::{Actors, Parts},
+    address::{keypair, peer_id},
+    codec::Codec,
+    height_sets::HeightSets,
+    platform::{Machine, Platform, System, WalStorage},
+    service::Service,
+    signing::{EarlierVotes, EngineSigner, EngineVerifier},
+    validator_address::Address,
+};
 
 /// Byzantine fault tolerant consensus on Malachite.
 ///

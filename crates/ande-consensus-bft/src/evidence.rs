@@ -137,7 +137,11 @@ mod tests {
     use malachitebft_core_types::{NilOrVal, Round as EngineRound, VoteType};
 
     use super::*;
-    use crate::{validator_address::Address as EngineAddress, context::{BlockHash, Height as EngineHeight}, test_support::{domain, key, set}};
+    use crate::{
+        context::{BlockHash, Height as EngineHeight},
+        test_support::{domain, key, set},
+        validator_address::Address as EngineAddress,
+    };
 
     fn height_sets() -> HeightSets {
         let height_sets = HeightSets::default();

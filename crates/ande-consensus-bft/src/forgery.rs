@@ -11,7 +11,13 @@ use malachitebft_engine::util::streaming::{StreamContent, StreamId, StreamMessag
 use malachitebft_network::Channel;
 use tokio::sync::mpsc;
 
-use crate::{codec::Codec, height_sets::HeightSets, signing::EngineSigner, signed_part::UNSIGNED, wire::{Init, ProposalPart, StreamKey}};
+use crate::{
+    codec::Codec,
+    height_sets::HeightSets,
+    signed_part::UNSIGNED,
+    signing::EngineSigner,
+    wire::{Init, ProposalPart, StreamKey},
+};
 
 /// Proposes in `round` a small block whose header is that of another round. The stream names that
 /// round if it is later, and otherwise claims that a quorum has prevoted for the block in it.

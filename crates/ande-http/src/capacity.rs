@@ -1,6 +1,9 @@
 //! The state that all connections of a server share.
 
-use std::{sync::{Arc, atomic::AtomicUsize}, time::Duration};
+use std::{
+    sync::{Arc, atomic::AtomicUsize},
+    time::Duration,
+};
 
 use ande_telemetry::{CounterFamily, Gauge, RejectionLabels};
 use parking_lot::Mutex;

@@ -1,14 +1,27 @@
 //! The client of a request, through which a handler uses the server's budgets.
 
-use std::{pin::Pin, sync::{Arc, OnceLock, atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst}}, task::{Context, Poll}};
+use std::{
+    pin::Pin,
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst},
+    },
+    task::{Context, Poll},
+};
 
-use axum::{body::{Body, Bytes, HttpBody}, http::HeaderMap};
+use axum::{
+    body::{Body, Bytes, HttpBody},
+    http::HeaderMap,
+};
 use hyper::body::{Frame, SizeHint};
 use parking_lot::Mutex;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Hangup, Reservation, Room, Shed, Unread, Unsent, address::Usage, capacity::Capacity, request_body, request_budget::Account, slot_table::Identity, slots::Slot};
+use crate::{
+    Hangup, Reservation, Room, Shed, Unread, Unsent, address::Usage, capacity::Capacity,
+    request_body, request_budget::Account, slot_table::Identity, slots::Slot,
+};
 
 /// The state that a connection shares with its requests.
 #[derive(Debug)]

@@ -33,7 +33,12 @@ pub(crate) enum Kind {
 }
 
 impl Slots {
-    pub(crate) fn overflow(&mut self, limit: Shed, abort: &CancellationToken, on_eviction: impl FnOnce()) -> Kind {
+    pub(crate) fn overflow(
+        &mut self,
+        limit: Shed,
+        abort: &CancellationToken,
+        on_eviction: impl FnOnce(),
+    ) -> Kind {
         self.arrivals += 1;
         self.overflow.insert(self.arrivals, abort.clone());
         if self.overflow.len() > OVERFLOW_SLOTS

@@ -4,14 +4,17 @@
 //! connection beyond the client limits gets an overflow slot, which the newest connection takes from the oldest. A
 //! connection that authenticates moves to a slot of its identity, where no limit on clients applies.
 
-use std::{
-    sync::{Arc, atomic::Ordering::SeqCst},
-};
+use std::sync::{Arc, atomic::Ordering::SeqCst};
 
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
-use crate::{Shed, address::Usage, capacity::Capacity, slot_table::{Identity, Kind}};
+use crate::{
+    Shed,
+    address::Usage,
+    capacity::Capacity,
+    slot_table::{Identity, Kind},
+};
 
 /// Reserved connections of one identity: above the requests that a peer may have in flight.
 const RESERVED_SLOTS: usize = 64;

@@ -15,7 +15,11 @@ use eth_keystore::KeystoreError;
 use rand::RngCore as _;
 use zeroize::Zeroizing;
 
-use crate::{key_text::{digits, hex_key, is_keystore}, secrets::is_secret, text_file::read_text};
+use crate::{
+    key_text::{digits, hex_key, is_keystore},
+    secrets::is_secret,
+    text_file::read_text,
+};
 
 /// Directory where a supervisor mounts secrets. The supervisor controls access, so file modes there
 /// are not checked.

@@ -12,10 +12,13 @@ use ande_primitives::ValidatorKey;
 use eth_keystore::{EthKeystore, KdfparamsType};
 use zeroize::Zeroizing;
 
-use crate::{key_text::is_keystore, keyfile::{
-    KeyFileError, parse_validator_key, random_validator_key, read_password, read_secret,
-    write_secret, write_validator_key,
-}};
+use crate::{
+    key_text::is_keystore,
+    keyfile::{
+        KeyFileError, parse_validator_key, random_validator_key, read_password, read_secret,
+        write_secret, write_validator_key,
+    },
+};
 
 /// Maximum size of a keystore file. Real keystores take about half a kilobyte.
 const MAX_BYTES: usize = 16 << 10;

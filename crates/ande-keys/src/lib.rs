@@ -52,8 +52,7 @@ pub use keyfile::{
     write_validator_key,
 };
 pub use keystore::{
-    KeyConfig, read_configured_key, read_keystore, write_configured_key,
-    write_keystore,
+    KeyConfig, read_configured_key, read_keystore, write_configured_key, write_keystore,
 };
 pub use secrets::{address_shown, is_secret, toml_error, without_keys, without_secrets};
 pub use text_file::{read_config, read_text, replace_text};

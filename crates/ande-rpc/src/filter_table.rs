@@ -1,6 +1,9 @@
 //! The filters of polling clients. Their number is limited, and they expire unless they are polled.
 
-use std::{collections::HashMap, time::{Duration, Instant}};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::B256;
 use parking_lot::Mutex;
@@ -98,7 +101,11 @@ impl Filters {
     }
 
     /// Runs `work` on a filter that has not expired, and extends its lifetime.
-    pub(crate) fn with<T>(&self, id: &str, work: impl FnOnce(&mut Entry) -> T) -> Result<T, RpcError> {
+    pub(crate) fn with<T>(
+        &self,
+        id: &str,
+        work: impl FnOnce(&mut Entry) -> T,
+    ) -> Result<T, RpcError> {
         let mut entries = self.entries.lock();
         let now = Instant::now();
         if let Some(entry) = entries.get_mut(id) {

@@ -39,10 +39,7 @@ use self::{
     reads::Reads,
     report::Results,
 };
-pub(crate) use self::{
-    traffic::Traffic,
-    world::World,
-};
+pub(crate) use self::{traffic::Traffic, world::World};
 use crate::{compare::warm_up, options::Options, process::load_average, target::Target};
 
 /// The block time of the nodes, unless an option sets it.

@@ -18,11 +18,11 @@ use eyre::Result;
 use rayon::prelude::*;
 
 use super::{
+    addresses::Contracts,
     artifacts as abi,
     artifacts::Collection,
     load::{BUNDLE, Role},
     signed::Signed,
-    addresses::Contracts,
 };
 use crate::{
     large_state,

@@ -4,7 +4,12 @@ use std::time::{Duration, Instant};
 
 use eyre::Result;
 
-use super::{Row, members::{Leader, Members}, timeout::TIMEOUT, network::{self, Link}};
+use super::{
+    Row,
+    members::{Leader, Members},
+    network::{self, Link},
+    timeout::TIMEOUT,
+};
 
 /// A gap that begins within this time after a fault counts toward that fault.
 const AFTERMATH: Duration = Duration::from_millis(750);

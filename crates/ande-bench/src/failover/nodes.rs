@@ -9,7 +9,7 @@ use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::Client;
 use serde_json::{Value, json};
 
-use super::{timeout::TIMEOUT, network::Host};
+use super::{network::Host, timeout::TIMEOUT};
 
 const RPC: u16 = 8545;
 const OPS: u16 = 9090;

@@ -1,13 +1,16 @@
 //! Records when each new block first appears on any node.
 
-use std::{sync::{Arc, Mutex, MutexGuard, PoisonError}, time::{Duration, Instant}};
+use std::{
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::{Duration, Instant},
+};
 
 use ande_client::wait::wait_until;
 use eyre::{ContextCompat as _, Result};
 use reqwest::Client;
 use tokio::task::JoinSet;
 
-use super::{timeout::TIMEOUT, network::Host, nodes};
+use super::{network::Host, nodes, timeout::TIMEOUT};
 
 /// Pause between two requests to a node.
 const POLL: Duration = Duration::from_millis(2);

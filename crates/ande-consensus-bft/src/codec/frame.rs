@@ -6,7 +6,12 @@ use ande_primitives::{DecodeError, Signature};
 use bytes::Bytes;
 use malachitebft_core_types::{NilOrVal, Round, VoteType};
 
-use crate::{validator_address::Address, context::{BlockHash, hash_or_zero}, scheme::EngineSignature, wire::pol_to_wire};
+use crate::{
+    context::{BlockHash, hash_or_zero},
+    scheme::EngineSignature,
+    validator_address::Address,
+    wire::pol_to_wire,
+};
 
 /// First byte of every message. The consensus WAL stores messages too, so this byte belongs to the
 /// stored format and does not follow [`ande_peer::PROTOCOL_VERSION`].

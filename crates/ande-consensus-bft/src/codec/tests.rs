@@ -1,17 +1,34 @@
 //! Round trips and hostile bytes, for every decoder.
 
 use alloy_primitives::{Address as ChainAddress, B256};
-use ande_primitives::{Height as ChainHeight, NodeKey, Round as ChainRound, Signature as ChainSignature};
+use ande_primitives::{
+    Height as ChainHeight, NodeKey, Round as ChainRound, Signature as ChainSignature,
+};
 use bytes::Bytes;
 use malachitebft_codec::{Codec as EngineCodec, HasEncodedLen as _};
 use malachitebft_core_consensus::{Input, LivenessMsg, ProposedValue, SignedConsensusMsg};
-use malachitebft_core_types::{ExtendedCommitCertificate, ExtendedCommitSignature, NilOrVal, PolkaCertificate, PolkaSignature, Round, RoundCertificate, RoundCertificateType, RoundSignature, SignedMessage, Timeout, ValidatorProof, Validity, ValueOrigin, VoteType};
-use malachitebft_engine::{util::streaming::{StreamContent, StreamId, StreamMessage}, wal::{decode_entry, encode_entry}};
+use malachitebft_core_types::{
+    ExtendedCommitCertificate, ExtendedCommitSignature, NilOrVal, PolkaCertificate, PolkaSignature,
+    Round, RoundCertificate, RoundCertificateType, RoundSignature, SignedMessage, Timeout,
+    ValidatorProof, Validity, ValueOrigin, VoteType,
+};
+use malachitebft_engine::{
+    util::streaming::{StreamContent, StreamId, StreamMessage},
+    wal::{decode_entry, encode_entry},
+};
 use malachitebft_sync::{RawDecidedValue, Request, Response, Status, ValueRequest, ValueResponse};
 use proptest::prelude::*;
 
 use super::{Codec, CodecError};
-use crate::{address::peer_id, validator_address::Address, context::{BlockHash, Ctx, Height, Proposal, Vote}, scheme::EngineSignature, shares::{Manifest, Share}, test_support::block, wire::{CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake}};
+use crate::{
+    address::peer_id,
+    context::{BlockHash, Ctx, Height, Proposal, Vote},
+    scheme::EngineSignature,
+    shares::{Manifest, Share},
+    test_support::block,
+    validator_address::Address,
+    wire::{CHUNK_BYTES, Init, MAX_CHUNKS, Pass, ProposalPart, StreamKey, Wake},
+};
 
 fn address(byte: u8) -> Address {
     Address(ChainAddress::repeat_byte(byte))

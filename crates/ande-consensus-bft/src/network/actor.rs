@@ -11,7 +11,11 @@ use malachitebft_network::handle::Handle;
 use ractor::{Actor, ActorProcessingErr, SpawnErr};
 use tokio::sync::watch;
 
-use super::{admission::{Admission, Progress}, inbound::Policy, rates::Rates};
+use super::{
+    admission::{Admission, Progress},
+    inbound::Policy,
+    rates::Rates,
+};
 use crate::{BftConfig, codec::Codec, context::Ctx, platform::Platform, signing::EngineVerifier};
 
 /// Number of events that an actor may lag behind before it loses some. One round of a large

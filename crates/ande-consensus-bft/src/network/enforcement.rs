@@ -7,7 +7,15 @@ use libp2p::PeerId;
 use malachitebft_network::{Channel, Event};
 use tracing::warn;
 
-use super::{admission::{Decision, Envelope}, bans::BAN, forwarding::{LARGE, Received}, inbound::Inbound, rejection::Rejection, swarm::Behaviour, traffic::{Traffic, engine_id}};
+use super::{
+    admission::{Decision, Envelope},
+    bans::BAN,
+    forwarding::{LARGE, Received},
+    inbound::Inbound,
+    rejection::Rejection,
+    swarm::Behaviour,
+    traffic::{Traffic, engine_id},
+};
 
 impl Traffic {
     /// Decides on a gossip message that has just arrived. Returns the event for Malachite if the message is accepted.

@@ -8,7 +8,13 @@ use ande_telemetry::{Metrics, RejectionLabels};
 use libp2p::PeerId;
 use tokio::sync::watch;
 
-use super::{admission::{Admit, Decision, Envelope, Progress}, forwarding::Received, rates::Rates, rejection::Rejection, roster::Roster};
+use super::{
+    admission::{Admit, Decision, Envelope, Progress},
+    forwarding::Received,
+    rates::Rates,
+    rejection::Rejection,
+    roster::Roster,
+};
 use crate::backlog::Backlog;
 
 /// The inputs with which the network decides on the messages of peers.
@@ -77,4 +83,3 @@ impl Inbound {
         is_allowed
     }
 }
-

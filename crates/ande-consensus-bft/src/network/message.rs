@@ -12,7 +12,14 @@ use malachitebft_network::Channel;
 use malachitebft_signing::VerifierExt as _;
 
 use super::rejection::Rejection;
-use crate::{codec::Codec, context::{Ctx, Proposal, ValidatorSet, Vote}, shares::Share, signing::EngineVerifier, signed_part::SignedPart, wire::{ProposalPart, StreamKey}};
+use crate::{
+    codec::Codec,
+    context::{Ctx, Proposal, ValidatorSet, Vote},
+    shares::Share,
+    signed_part::SignedPart,
+    signing::EngineVerifier,
+    wire::{ProposalPart, StreamKey},
+};
 
 /// A message of any gossip topic.
 pub(super) enum Message {

@@ -37,14 +37,14 @@ use malachitebft_metrics::SharedRegistry;
 use malachitebft_network::{BoxError, handle::Handle};
 use tokio::sync::watch;
 
-pub(crate) use self::{actor::Network, admission::QUEUED_PER_HEIGHT};
 #[cfg(feature = "test-support")]
 pub use self::flooder::Flooder;
+pub(crate) use self::{actor::Network, admission::QUEUED_PER_HEIGHT};
 pub use self::{
     admission::{Decision, Envelope, Progress},
-    rejection::Rejection,
     bans::Bans,
     inbound::Policy,
+    rejection::Rejection,
     roster::Roster,
 };
 use crate::BftConfig;
@@ -60,4 +60,3 @@ pub(crate) fn start_libp2p(
     let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
     traffic::start(config, delay, identity, peers, engine.endpoints.clone(), policy, registry)
 }
-

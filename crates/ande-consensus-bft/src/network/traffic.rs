@@ -1,21 +1,43 @@
 //! The network task, which executes Malachite's commands and reports incoming events.
 
-use std::{collections::HashMap, time::{Duration, Instant}};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::Address;
 use ande_consensus_api::PeerAddress;
 use ande_peer::EndpointPolicy;
 use bytes::Bytes;
 use futures::StreamExt as _;
-use libp2p::{PeerId, gossipsub::{self, PublishError}, identify, metrics::{Metrics, Recorder as _}, request_response::{InboundFailure, InboundRequestId, Message, OutboundFailure}, swarm::{ListenError, SwarmEvent}};
+use libp2p::{
+    PeerId,
+    gossipsub::{self, PublishError},
+    identify,
+    metrics::{Metrics, Recorder as _},
+    request_response::{InboundFailure, InboundRequestId, Message, OutboundFailure},
+    swarm::{ListenError, SwarmEvent},
+};
 use malachitebft_metrics::SharedRegistry;
-use malachitebft_network::{BoxError, Channel, Config, CtrlMsg, Event, NetworkIdentity, PeerIdExt as _, behaviour::NetworkEvent, handle::Handle, validator_proof};
+use malachitebft_network::{
+    BoxError, Channel, Config, CtrlMsg, Event, NetworkIdentity, PeerIdExt as _,
+    behaviour::NetworkEvent, handle::Handle, validator_proof,
+};
 use malachitebft_sync as sync;
 use malachitebft_sync::{OutboundFailureReason, RawMessage, ResponseChannel};
 use tokio::sync::{mpsc, watch};
 use tracing::{Instrument as _, debug, error, warn};
 
-use super::{admission::Envelope, rejection::Rejection, forwarding::{HeldParts, Received}, handshakes::Handshakes, inbound::{Inbound, Policy}, peers::{Due, Peers}, status_pace::StatusPace, swarm::{self, Swarm}};
+use super::{
+    admission::Envelope,
+    forwarding::{HeldParts, Received},
+    handshakes::Handshakes,
+    inbound::{Inbound, Policy},
+    peers::{Due, Peers},
+    rejection::Rejection,
+    status_pace::StatusPace,
+    swarm::{self, Swarm},
+};
 
 /// Prefix of the network's metrics.
 const METRICS_PREFIX: &str = "malachitebft_network";

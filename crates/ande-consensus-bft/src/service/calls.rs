@@ -8,7 +8,10 @@ use std::{sync::Arc, time::Duration};
 use ande_primitives::{Height, Round};
 
 use super::{Service, delays::call_interval, shared::Shared, state::Report};
-use crate::{signed_part::UNSIGNED, wire::{Pass, ProposalPart, StreamKey, Wake}};
+use crate::{
+    signed_part::UNSIGNED,
+    wire::{Pass, ProposalPart, StreamKey, Wake},
+};
 
 /// Minimum and maximum delay before this node sends a wake call to a silent proposer.
 const CALL_DELAY_RANGE: [Duration; 2] = [Duration::from_millis(10), Duration::from_millis(100)];

@@ -12,8 +12,18 @@ use malachitebft_signing::Signer as _;
 use ractor::RpcReplyPort;
 use tracing::{info, warn};
 
-use super::{Service, propose::stored_block, shared::Shared, state::{Report, StartPort}};
-use crate::{certificate::to_chain, validator_address::Address, context::{BlockHash, Ctx, Vote}, evidence::from_engine};
+use super::{
+    Service,
+    propose::stored_block,
+    shared::Shared,
+    state::{Report, StartPort},
+};
+use crate::{
+    certificate::to_chain,
+    context::{BlockHash, Ctx, Vote},
+    evidence::from_engine,
+    validator_address::Address,
+};
 
 impl Service {
     /// Handles Malachite's decision. The commit runs in a task that shutdown waits for.

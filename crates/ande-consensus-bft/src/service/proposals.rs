@@ -338,7 +338,7 @@ impl Service {
                 round: EngineRound::new(round.0),
                 valid_round: valid_round
                     .map_or(EngineRound::Nil, |round| EngineRound::new(round.0)),
-                proposer: context::Address(proposer),
+                proposer: crate::validator_address::Address(proposer),
                 value: BlockHash(block.hash()),
                 validity: Validity::Valid,
             };
@@ -382,7 +382,7 @@ fn proposed_value(init: &Init, validity: Validity) -> ProposedValue<Ctx> {
         height: init.height.into(),
         round: EngineRound::new(init.round.0),
         valid_round: init.pol_round.map_or(EngineRound::Nil, |round| EngineRound::new(round.0)),
-        proposer: context::Address(init.proposer),
+        proposer: crate::validator_address::Address(init.proposer),
         value: BlockHash(init.block_hash),
         validity,
     }

@@ -7,14 +7,25 @@ use ande_consensus_api::{AppError, BuiltIn, StartHeight, Turn};
 use ande_primitives::{Block, Canonical as _, Height, Round};
 use bytes::Bytes;
 use malachitebft_core_consensus::SignedConsensusMsg;
-use malachitebft_engine::{host::LocallyProposedValue, network::NetworkMsg, util::streaming::{StreamContent, StreamId, StreamMessage}};
+use malachitebft_engine::{
+    host::LocallyProposedValue,
+    network::NetworkMsg,
+    util::streaming::{StreamContent, StreamId, StreamMessage},
+};
 use ractor::RpcReplyPort;
 use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{debug, error, info, warn};
 
-use super::{Service, calls::keep_calling, shared::Shared, shares, state::Report, streamed::BlockStatus};
-use crate::{context::Ctx, shares::Coding, signed_part::UNSIGNED, wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey}};
+use super::{
+    Service, calls::keep_calling, shared::Shared, shares, state::Report, streamed::BlockStatus,
+};
+use crate::{
+    context::Ctx,
+    shares::Coding,
+    signed_part::UNSIGNED,
+    wire::{CHUNK_BYTES, Init, ProposalPart, StreamKey},
+};
 
 /// Maximum time that a proposer woken by a peer waits for that peer's transactions to arrive.
 const MAX_WORK_WAIT: Duration = Duration::from_millis(250);

@@ -155,7 +155,7 @@ pub(super) fn proposed_value(
         height: height.into(),
         round: EngineRound::new(round.0),
         valid_round: EngineRound::Nil,
-        proposer: context::Address(proposer),
+        proposer: crate::validator_address::Address(proposer),
         value: BlockHash(hash),
         validity,
     }

@@ -10,7 +10,7 @@ use reed_solomon_simd::{Error, ReedSolomonDecoder, ReedSolomonEncoder};
 use tokio::task::JoinHandle;
 
 use super::{Manifest, Share, digest, plan::Plan, share_bytes};
-use crate::{signing::EngineSigner, signed_part::UNSIGNED};
+use crate::{signed_part::UNSIGNED, signing::EngineSigner};
 
 /// Shares are made and joined in so many stripes. Cores take one each, and that of a full block stays in their cache.
 const STRIPES: usize = 4;

@@ -17,7 +17,12 @@ pub(crate) use replay_filter::ReplayFilter;
 pub(crate) use signer::EngineSigner;
 pub(crate) use verifier::EngineVerifier;
 
-use crate::{validator_address::Address, context::{Proposal, Vote, hash_or_zero}, height_sets::HeightSets, wire::pol_to_wire};
+use crate::{
+    context::{Proposal, Vote, hash_or_zero},
+    height_sets::HeightSets,
+    validator_address::Address,
+    wire::pol_to_wire,
+};
 
 /// Tag of a proposal's binding signature under
 /// [`Domain::engine_digest`](ande_primitives::Domain::engine_digest).

@@ -11,7 +11,10 @@ use malachitebft_core_consensus::Input;
 use malachitebft_engine::wal::{Msg, WalRef};
 use ractor::{Actor, ActorProcessingErr};
 
-use crate::{validator_address::Address, context::{Ctx, Height}};
+use crate::{
+    context::{Ctx, Height},
+    validator_address::Address,
+};
 
 /// Passes all requests on to the WAL, and removes the votes of `signer` from the replay of `height`.
 pub(crate) struct ReplayFilter {

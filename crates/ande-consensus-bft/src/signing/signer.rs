@@ -7,13 +7,21 @@ use ande_consensus_api::{ConsensusSigner, SignError, View};
 use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
 use async_trait::async_trait;
 use bytes::Bytes;
-use malachitebft_core_types::{NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope};
+use malachitebft_core_types::{
+    NilOrVal, Round as EngineRound, SignedMessage, ValidatorProof, VoteExtensionScope,
+};
 use malachitebft_signing::{Error, Signer};
 use tokio::sync::{mpsc, watch};
 use tracing::{error, warn};
 
 use super::{EarlierVotes, PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
-use crate::{signed_part::SignedPart, validator_address::Address, context::{BlockHash, Ctx, Proposal, Vote}, height_sets::HeightSets, scheme::EngineSignature};
+use crate::{
+    context::{BlockHash, Ctx, Proposal, Vote},
+    height_sets::HeightSets,
+    scheme::EngineSignature,
+    signed_part::SignedPart,
+    validator_address::Address,
+};
 
 /// Signs through the node's signer, which has slashing protection.
 ///

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use alloy_primitives::{Address as ChainAddress, B256, map::HashMap};
 use ande_consensus_api::{SeenVotes, SignedVote};
-use ande_primitives::{Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature, Vote as ChainVote};
+use ande_primitives::{
+    Certificate, CertificateError, Domain, EpochSet, MAX_COMMITTEE, Signature, Vote as ChainVote,
+};
 use async_trait::async_trait;
 use bytes::Bytes;
 use malachitebft_core_types::{SigningScheme as _, ValidatorProof, VoteExtensionScope};
@@ -12,7 +14,14 @@ use malachitebft_signing::{Error, VerificationResult, Verifier};
 use parking_lot::Mutex;
 
 use super::{EarlierVotes, PEER_TAG, PROPOSAL_TAG, binding_message, chain_proposal, chain_vote};
-use crate::{signed_part::SignedPart, validator_address::Address, context::{Ctx, Proposal, Vote}, height_sets::HeightSets, platform::{Platform, System}, scheme::{EngineSignature, Secp256k1}};
+use crate::{
+    context::{Ctx, Proposal, Vote},
+    height_sets::HeightSets,
+    platform::{Platform, System},
+    scheme::{EngineSignature, Secp256k1},
+    signed_part::SignedPart,
+    validator_address::Address,
+};
 
 /// Capacity of the cache of recovered signers: the votes of several rounds of the largest validator set.
 const CACHED_SIGNERS: usize = 16 * MAX_COMMITTEE;

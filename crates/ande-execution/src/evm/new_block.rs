@@ -69,6 +69,8 @@ impl NewBlock {
         if closing.first().map(|it| it.hash) != outcome.closing.as_ref().map(|it| it.hash) {
             return Err("the closing call does not follow from the block's transactions".into());
         }
-        self.deposit_signer.map_or(Ok(()), |signer| signer.check(all, forced, &outcome.changes, outcome.closing.is_some()))
+        self.deposit_signer.map_or(Ok(()), |signer| {
+            signer.check(all, forced, &outcome.changes, outcome.closing.is_some())
+        })
     }
 }

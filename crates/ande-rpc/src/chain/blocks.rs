@@ -15,7 +15,10 @@ use alloy_rlp::Encodable as _;
 use ande_execution::BlockReceipts;
 use ande_primitives::{Commit, Height, Transactions};
 
-use super::{Reference, TimedBlock, headers::{Sealed, eth_header}};
+use super::{
+    Reference, TimedBlock,
+    headers::{Sealed, eth_header},
+};
 use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.

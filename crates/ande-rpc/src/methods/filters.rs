@@ -195,4 +195,3 @@ fn pooled(context: &Context, hashes: &[B256]) -> Result<Vec<Transaction>, RpcErr
     let waiting = hashes.iter().filter_map(|hash| context.services.ingress.pending(*hash));
     waiting.map(|raw| eth_transaction(&raw, None, None)).collect()
 }
-

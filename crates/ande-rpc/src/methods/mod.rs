@@ -35,8 +35,7 @@ use serde::Serialize;
 
 use self::args::Args;
 pub(crate) use self::{
-    args::MAX_VALUES, fee_summary::summary as fee_summary,
-    submit::counted, subscriptions::HexIds,
+    args::MAX_VALUES, fee_summary::summary as fee_summary, submit::counted, subscriptions::HexIds,
 };
 pub use self::{fee_summary::needs_fund, openrpc::openrpc};
 use crate::{Namespace, RpcError, context::Context};

@@ -8,7 +8,12 @@ use jsonrpsee::{server::MethodResponse, types::ErrorObjectOwned};
 use tokio::sync::Semaphore;
 
 use super::parameter_budget::ParameterBudget;
-use crate::{RpcLimits, context::Context, error_codes, methods::{SEND, WAITING}};
+use crate::{
+    RpcLimits,
+    context::Context,
+    error_codes,
+    methods::{SEND, WAITING},
+};
 
 /// The methods that submit transactions.
 const WRITES: [&str; 2] = [SEND, WAITING];

@@ -3,12 +3,31 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use ande_http::{Client, Room, Shed, Unread, Unsent};
-use axum::{body::Body, extract::Request, http::{HeaderValue, Method, StatusCode, header}, response::{IntoResponse, Response}};
-use jsonrpsee::server::{BatchRequestConfig, HttpResponse, Methods, PingConfig, RegisterMethodError, Server, ServerConfig, ServerHandle, http::response::too_large, middleware::rpc::RpcServiceBuilder, stop_channel};
+use axum::{
+    body::Body,
+    extract::Request,
+    http::{HeaderValue, Method, StatusCode, header},
+    response::{IntoResponse, Response},
+};
+use jsonrpsee::server::{
+    BatchRequestConfig, HttpResponse, Methods, PingConfig, RegisterMethodError, Server,
+    ServerConfig, ServerHandle, http::response::too_large, middleware::rpc::RpcServiceBuilder,
+    stop_channel,
+};
 use tokio::sync::Semaphore;
 
-use super::{call_ids, message_lease::MessageLease, middleware::{CallMiddleware, Forbidden, Unauthorized}, calls::Calls, parameter_budget::ParameterBudget, rejection::reject};
-use crate::{context::Context, methods::{HexIds, Table}};
+use super::{
+    call_ids,
+    calls::Calls,
+    message_lease::MessageLease,
+    middleware::{CallMiddleware, Forbidden, Unauthorized},
+    parameter_budget::ParameterBudget,
+    rejection::reject,
+};
+use crate::{
+    context::Context,
+    methods::{HexIds, Table},
+};
 
 /// A WebSocket that is silent is asked whether it lives.
 const PING_INTERVAL: Duration = Duration::from_secs(30);

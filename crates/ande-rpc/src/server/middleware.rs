@@ -1,6 +1,6 @@
 //! Middleware around every JSON-RPC call: limits, metrics and batches.
 
-use std::{borrow::Cow, future::Future, sync::Arc, time::Duration};
+use std::{borrow::Cow, future::Future, sync::Arc};
 
 use ande_http::{Client, Room, Shed, Unsent};
 use futures::stream::{FuturesOrdered, StreamExt as _};
@@ -11,10 +11,12 @@ use jsonrpsee::{
 };
 use tokio::sync::Semaphore;
 
-use super::{calls::{Calls, timed_out}, transaction_batch::TransactionBatch};
+use super::{
+    calls::{Calls, timed_out},
+    transaction_batch::TransactionBatch,
+};
 use crate::{
-    Namespace,
-    error_codes,
+    Namespace, error_codes,
     methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
 };
 

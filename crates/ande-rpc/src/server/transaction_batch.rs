@@ -9,7 +9,12 @@ use alloy_primitives::{B256, hex};
 use ande_consensus_api::ListIngress;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use axum::body::Bytes;
-use jsonrpsee::{ResponsePayload, core::middleware::{Batch, BatchEntry}, server::MethodResponse, types::{ErrorObjectOwned, Id, Request}};
+use jsonrpsee::{
+    ResponsePayload,
+    core::middleware::{Batch, BatchEntry},
+    server::MethodResponse,
+    types::{ErrorObjectOwned, Id, Request},
+};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::calls::{Calls, timed_out};

@@ -376,4 +376,3 @@ const fn phase(phase: &EnginePhase) -> &'static str {
         EnginePhase::Halted(_) => "halted",
     }
 }
-

@@ -2,14 +2,16 @@
 
 use std::{ops::RangeInclusive, time::Instant};
 
-use ande_consensus_api::{AppError, Application, Candidate, Evidence, Parent, StartHeight, Turn, Verdict};
+use ande_consensus_api::{
+    AppError, Application, Candidate, Evidence, Parent, StartHeight, Turn, Verdict,
+};
 use ande_primitives::{Block, Commit, Height, with_causes};
 use ande_telemetry::Histogram;
 use async_trait::async_trait;
 use tokio::sync::watch;
 use tracing::warn;
 
-use super::{Chain, fatal, unavailable, stage::Stage};
+use super::{Chain, fatal, stage::Stage, unavailable};
 
 #[async_trait]
 impl Application for Chain {

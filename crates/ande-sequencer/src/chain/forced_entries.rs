@@ -6,11 +6,14 @@ use alloy_rlp::Encodable as _;
 use ande_consensus_api::{AppError, Verdict};
 use ande_execution::{COURIER_BYTES, COURIER_GAS, ForcedInput, Payload};
 use ande_failpoint::corrupts;
-use ande_primitives::{ForcedOutcome, ForcedPosition, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH, with_causes};
+use ande_primitives::{
+    ForcedOutcome, ForcedPosition, ForcedTransaction, Header, Height, MAX_FORCED_PER_BATCH,
+    with_causes,
+};
 use ande_txpool::{BlockRoom, PoolError, PooledTransaction, check_type};
 use parking_lot::Mutex;
 
-use super::{Chain, block_rules::BlockRules, pace::QUICK_GAS, unavailable, stage::Stage};
+use super::{Chain, block_rules::BlockRules, pace::QUICK_GAS, stage::Stage, unavailable};
 
 /// How long this node withholds its vote from blocks that omit a due forced transaction, at one
 /// position in the queue. By then an honest proposer has had its turn. If that block was not

@@ -1,6 +1,9 @@
 //! The messages that admission control accepts, holds and rejects.
 
-use std::{sync::Arc, time::{Duration, Instant}};
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::B256;
 use ande_consensus_api::{Parent, StartHeight};
@@ -9,11 +12,32 @@ use bytes::Bytes;
 use libp2p::PeerId;
 use malachitebft_codec::Codec as _;
 use malachitebft_core_consensus::{LivenessMsg, SignedConsensusMsg};
-use malachitebft_core_types::{NilOrVal, PolkaCertificate, PolkaSignature, SignedMessage, VoteType};
+use malachitebft_core_types::{
+    NilOrVal, PolkaCertificate, PolkaSignature, SignedMessage, VoteType,
+};
 use malachitebft_engine::util::streaming::{StreamContent, StreamId, StreamMessage};
 use malachitebft_network::Channel;
 
-use crate::{codec::Codec, validator_address::Address, context::{BlockHash, Ctx, Vote}, height_sets::HeightSets, network::{admission::{Admission, Admit as _, Decision::{self, Accept, Hold, Reject}, Envelope, Progress}, rejection::Rejection, rates::Rates, roster::Roster}, scheme::EngineSignature, signing::EngineVerifier, test_support::{domain, key, set}, wire::{CHUNK_BYTES, ProposalPart, StreamKey}};
+use crate::{
+    codec::Codec,
+    context::{BlockHash, Ctx, Vote},
+    height_sets::HeightSets,
+    network::{
+        admission::{
+            Admission, Admit as _,
+            Decision::{self, Accept, Hold, Reject},
+            Envelope, Progress,
+        },
+        rates::Rates,
+        rejection::Rejection,
+        roster::Roster,
+    },
+    scheme::EngineSignature,
+    signing::EngineVerifier,
+    test_support::{domain, key, set},
+    validator_address::Address,
+    wire::{CHUNK_BYTES, ProposalPart, StreamKey},
+};
 
 const HASH: B256 = B256::repeat_byte(1);
 /// Peers 0 to 3 are members. This one is listed, but has no seat.

@@ -2,17 +2,33 @@
 
 mod admission;
 
-use std::{net::SocketAddr, time::{Duration, Instant}};
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 
 use ande_peer::PROTOCOL_VERSION;
 use ande_primitives::NodeKey;
 use ande_telemetry::RejectionLabels;
 use bytes::Bytes;
-use malachitebft_network::{Channel, Config, Event, PeerIdExt as _, handle::{CtrlHandle, RecvHandle}};
+use malachitebft_network::{
+    Channel, Config, Event, PeerIdExt as _,
+    handle::{CtrlHandle, RecvHandle},
+};
 use malachitebft_sync::RawMessage;
 
-use super::{admission::{Admit, Decision, Envelope}, rejection::Rejection, forwarding::LARGE, handshakes::advertised_name, roster::Roster, *};
-use crate::{address::{keypair, peer_id}, test_support::key};
+use super::{
+    admission::{Admit, Decision, Envelope},
+    forwarding::LARGE,
+    handshakes::advertised_name,
+    rejection::Rejection,
+    roster::Roster,
+    *,
+};
+use crate::{
+    address::{keypair, peer_id},
+    test_support::key,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// A block time at which gossip uses a mesh.

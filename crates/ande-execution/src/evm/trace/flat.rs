@@ -3,7 +3,10 @@
 use alloy_primitives::{Address, B256, Bytes, U64, U256};
 use serde::{Deserialize, Serialize};
 
-use super::{calls::{CallFrame, CallType}, transaction::Transaction};
+use super::{
+    calls::{CallFrame, CallType},
+    transaction::Transaction,
+};
 
 const REVERTED: &str = "execution reverted";
 

@@ -24,7 +24,11 @@ use revm::context_interface::result::{EVMError, ResultAndState};
 use serde::Serialize;
 
 use self::{parity::ParityTracer, transaction::Transaction};
-pub use self::{parity::TraceTypes, transaction::{Position, Transaction as TracedTransaction}, tracer::{Trace, Tracer}};
+pub use self::{
+    parity::TraceTypes,
+    tracer::{Trace, Tracer},
+    transaction::{Position, Transaction as TracedTransaction},
+};
 use super::{
     CallError, CallRequest, EvmReader,
     call::Message,

@@ -3,9 +3,16 @@
 use alloy_primitives::map::HashSet;
 use alloy_rpc_types_trace::parity::{TraceResults, TraceType};
 use revm::context_interface::result::EVMError;
-use revm_inspectors::tracing::{TraceLimitBehavior, TraceLimits, TracingInspector, TracingInspectorConfig};
+use revm_inspectors::tracing::{
+    TraceLimitBehavior, TraceLimits, TracingInspector, TracingInspectorConfig,
+};
 
-use super::{Traced, budget::{Budget, MAX_TRACE_BYTES, Recorded}, transaction::Transaction, tracer::inspect};
+use super::{
+    Traced,
+    budget::{Budget, MAX_TRACE_BYTES, Recorded},
+    tracer::inspect,
+    transaction::Transaction,
+};
 use crate::evm::overlay::Overlay;
 
 /// The parts of a trace that a client asks for.

@@ -3,7 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use alloy_primitives::{Address, B256, Bytes, KECCAK256_EMPTY, U256};
-use revm::{DatabaseRef, bytecode::Bytecode, context_interface::transaction::AuthorizationTr as _, state::{Account, AccountInfo, EvmState}};
+use revm::{
+    DatabaseRef,
+    bytecode::Bytecode,
+    context_interface::transaction::AuthorizationTr as _,
+    state::{Account, AccountInfo, EvmState},
+};
 use serde::{Deserialize, Serialize};
 
 use super::transaction::Transaction;
