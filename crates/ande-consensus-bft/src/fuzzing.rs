@@ -79,7 +79,8 @@ const SIGNER: Address = Address::repeat_byte(3);
 #[must_use]
 pub fn seeds() -> Vec<Vec<u8>> {
     let (height, round, value) = (context::Height(7), 1_u32.into(), BlockHash(HASH));
-    let (signer, signature) = (crate::validator_address::Address(SIGNER), EngineSignature::of_vote(SIGNATURE));
+    let (signer, signature) =
+        (crate::validator_address::Address(SIGNER), EngineSignature::of_vote(SIGNATURE));
     let kind = VoteType::Prevote;
     let vote = Vote { kind, height, round, value: NilOrVal::Val(value), signer };
     let vote = SignedMessage::<Ctx, _>::new(vote, signature);

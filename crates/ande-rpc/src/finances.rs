@@ -1,7 +1,10 @@
 //! The figures about money that a node measures itself (rule F14 of `docs/spec/fees.md`).
 
 use alloy_primitives::{Address, U256};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+use crate::schema;
 
 /// A node's own accounts and measurements.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -15,20 +18,25 @@ pub struct Finances {
 }
 
 /// The account that pays for a validator's L1 transactions. Amounts are in wei.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Poster {
     /// The address of the posting key.
+    #[schemars(with = "schema::Address")]
     pub address: Address,
     /// The balance on L1.
+    #[schemars(with = "schema::Wei")]
     pub balance: U256,
     /// The balance that the last transaction needed, if L1 rejected it for lack of funds.
+    #[schemars(with = "Option<schema::Wei>")]
     pub needed: Option<U256>,
     /// The sum of all decreases of the balance that the node has seen.
+    #[schemars(with = "schema::Wei")]
     pub spent: U256,
     /// The spending per day, if known.
+    #[schemars(with = "Option<schema::Wei>")]
     pub daily_spending: Option<U256>,
-    /// The days that the balance lasts without refunds. `None` if the spending is unknown or zero.
+    /// The days that the balance lasts without refunds. Null if the spending is unknown or zero.
     pub runway_days: Option<f64>,
 }
 

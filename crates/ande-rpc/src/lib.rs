@@ -32,7 +32,7 @@
 //! | `server` | listeners, routing, limits and the status page |
 //! | `methods` | the JSON-RPC methods, one file per group, and their registration |
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
-//! | `views` | ANDE's own response types, such as status, readiness and certificates |
+//! | `views`, `schema` | ANDE's own response types, such as status, readiness and certificates |
 //! | `context`, `fee_cache`, `filter_table` | the state shared by all methods |
 //! | `services`, `attestation`, `finances`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
@@ -49,6 +49,7 @@ mod finances;
 mod methods;
 mod namespaces;
 mod read_pool;
+mod schema;
 mod server;
 mod services;
 mod views;

@@ -57,7 +57,9 @@ pub(super) fn start(
     services: &mut Services,
 ) -> Result<(), NodeError> {
     let stop = node.stop.clone();
-    let application = chain.chain.clone();
+    let application: Arc<dyn Application> = chain.chain.clone();
+    #[cfg(feature = "failpoints")]
+    let application = ande_sequencer::faults::with_faults(application, node.signer().address());
     let catching_up = follower::catch_up(node, chain, is_successor)?;
     let caught_up = CancellationToken::new();
     if let Some(left_behind) = follower::left_behind(node) {

@@ -42,7 +42,10 @@ impl VotingKey {
                 let unknown = unknown_height(latest, |height| store.era_of(height));
                 let path = &config.keys.guard;
                 let guard = GuardedSigner::open_or_close(key.clone(), domain, path, unknown)?;
-                Self::new(Arc::new(guard), Arc::new(key.clone()), None)
+                let guard: Arc<dyn SlashingProtection> = Arc::new(guard);
+                #[cfg(feature = "failpoints")]
+                let guard = ande_slashing_protection::faults::with_faults(guard, key);
+                Self::new(guard, Arc::new(key.clone()), None)
             }
             Some(Validator::Remote(signer)) => {
                 let remote = RemoteSigner::new(signer, &keys.node, config.name.clone(), domain);

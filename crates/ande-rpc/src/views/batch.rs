@@ -1,43 +1,55 @@
-//! Batches, and what is in them.
+//! Batches, and proofs of their transactions.
 
 use alloy_primitives::{B256, Bytes, U256};
 use ande_primitives::{BatchHeader, DaPointer};
 use ande_store::{BatchState, BatchSummary};
+use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::schema;
+
 /// A batch as this node knows it.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "Batch")]
 pub(crate) struct BatchView {
-    /// Its number.
+    /// The batch number.
     pub(crate) index: u64,
-    /// Its hash on the settlement chain.
+    /// The batch's hash on L1.
+    #[schemars(with = "schema::Hash")]
     pub(crate) batch_hash: B256,
-    /// `created`, `submitted`, `included`, `finalized` or `failed`.
+    /// The progress of the batch.
+    #[schemars(extend("enum" = ["created", "submitted", "included", "finalized", "failed"]))]
     pub(crate) state: &'static str,
-    /// Its header.
+    /// The header that the L1 contract verifies.
+    #[schemars(with = "schema::BatchHeader")]
     pub(crate) header: BatchHeader,
-    /// Pointer to its data.
+    /// The location of the batch's data.
+    #[schemars(with = "schema::Object")]
     pub(crate) da: DaPointer,
-    /// Posting attempt of the pointer.
+    /// The posting attempt to which `da` belongs.
     pub(crate) attempt: u32,
     /// Encoded skip records.
+    #[schemars(with = "schema::Bytes")]
     pub(crate) skips: Bytes,
     /// Size of the data in bytes.
     pub(crate) data_bytes: usize,
-    /// Committee members that signed, one bit each in contract order; none before the quorum.
+    /// A bitmap of the validators that signed, in contract order. Null before the quorum.
+    #[schemars(with = "Option<String>")]
     pub(crate) signers: Option<U256>,
-    /// Their EIP-2098 signatures.
+    /// The signers' EIP-2098 signatures.
+    #[schemars(with = "Option<schema::Bytes>")]
     pub(crate) signatures: Option<Bytes>,
-    /// Settlement transaction that carried it.
+    /// The L1 transaction that posted the batch.
+    #[schemars(with = "Option<schema::Hash>")]
     pub(crate) l1_tx: Option<B256>,
-    /// Settlement block of that transaction.
+    /// The L1 block of the posting transaction.
     pub(crate) l1_block: Option<u64>,
-    /// When it was cut, in milliseconds since the Unix epoch.
+    /// The time at which the batch was created, in Unix milliseconds.
     pub(crate) created_at_ms: u64,
-    /// When its state last changed.
+    /// The time at which `state` last changed, in Unix milliseconds.
     pub(crate) updated_at_ms: u64,
-    /// Why the last attempt failed.
+    /// The error of the last failed attempt.
     pub(crate) error: Option<String>,
 }
 
@@ -75,21 +87,25 @@ impl From<BatchSummary> for BatchView {
 }
 
 /// Proof that a transaction is in a batch, for `verifyInclusion` of the coordinator contract.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct TransactionProof {
     /// Number of the batch.
     pub(crate) batch_index: u64,
-    /// Its hash on the settlement chain.
+    /// The batch's hash on L1.
+    #[schemars(with = "schema::Hash")]
     pub(crate) batch_hash: B256,
-    /// Root of its transactions.
+    /// The Merkle root of the batch's transactions.
+    #[schemars(with = "schema::Hash")]
     pub(crate) tx_root: B256,
-    /// How many they are.
+    /// The number of transactions in the batch.
     pub(crate) tx_count: u32,
     /// Position of the transaction in the batch.
     pub(crate) index: u32,
-    /// The transaction.
+    /// The hash of the transaction.
+    #[schemars(with = "schema::Hash")]
     pub(crate) tx_hash: B256,
     /// Sibling hashes from the leaf up.
+    #[schemars(with = "Vec<schema::Hash>")]
     pub(crate) proof: Vec<B256>,
 }

@@ -1,20 +1,24 @@
-//! A certificate with everything that somebody who trusts nobody needs to check it.
+//! A certificate with everything that a client needs to verify it.
 
 use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::{
     Canonical as _, Certificate, Commit, Domain, Header, Height, Signature, Vote,
 };
+use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::services::NodeInfo;
+use crate::{schema, services::NodeInfo};
 
 /// One precommit.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[schemars(rename = "Signature")]
 pub(crate) struct SignatureView {
     /// Address that signed.
+    #[schemars(with = "schema::Address")]
     pub(crate) signer: Address,
     /// `r || s || v`, as `ecrecover` takes it.
+    #[schemars(with = "schema::Bytes")]
     pub(crate) signature: Signature,
 }
 
@@ -23,27 +27,36 @@ pub(crate) struct SignatureView {
 /// To verify: `keccak256(headerBytes) == blockHash`; `header.executionHash` is the hash of the
 /// Ethereum block; `voteDigest` is the EIP-712 digest of `typedData`; every signature recovers to
 /// its signer; the signers are in the set that the contract froze for `header.epoch` in `header.era` and have more
-/// than its quorum of its weight. A node that was restored from the settlement chain has no
-/// signatures for older blocks: those for the next block that has some prove them, through
+/// than its quorum of its weight. A node that was restored from L1 has no
+/// signatures for older blocks: the signatures of the next signed block prove those blocks through
 /// `header.parentHash`.
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(rename = "Certificate")]
 pub(crate) struct CertificateView {
     /// Height of the block.
+    #[schemars(with = "u64")]
     pub(crate) height: Height,
-    /// Hash of the consensus header: what is voted on.
+    /// The hash of the consensus header, on which validators vote.
+    #[schemars(with = "schema::Hash")]
     pub(crate) block_hash: B256,
     /// Hash of the Ethereum block.
+    #[schemars(with = "schema::Hash")]
     pub(crate) execution_hash: B256,
     /// The consensus header.
+    #[schemars(with = "schema::Header")]
     pub(crate) header: Header,
-    /// Its canonical bytes, whose Keccak-256 is `blockHash`.
+    /// The header's canonical bytes, whose Keccak-256 is `blockHash`.
+    #[schemars(with = "schema::Bytes")]
     pub(crate) header_bytes: Bytes,
-    /// What every signer signed.
+    /// The vote that every signer signed.
+    #[schemars(with = "schema::Object")]
     pub(crate) vote: Vote,
-    /// Its digest.
+    /// The EIP-712 digest of the vote.
+    #[schemars(with = "schema::Hash")]
     pub(crate) vote_digest: B256,
     /// The signed EIP-712 message in the form that wallets take.
+    #[schemars(with = "schema::Object")]
     pub(crate) typed_data: Value,
     /// The precommits, ascending by signer.
     pub(crate) signatures: Vec<SignatureView>,

@@ -20,7 +20,7 @@ impl Checker<'_> {
         let schema = schema.as_object().ok_or_else(|| format!("{at}: the schema is no object"))?;
         for (keyword, rule) in schema {
             match keyword.as_str() {
-                "title" | "description" => {}
+                "title" | "description" | "format" => {}
                 "$ref" => {
                     let pointer = rule.as_str().unwrap().trim_start_matches('#');
                     let target = self.root.pointer(pointer);
@@ -44,7 +44,8 @@ impl Checker<'_> {
                     }
                 }
                 "type" => {
-                    let fits = match rule.as_str().unwrap() {
+                    let names = rule.as_array().map_or(std::slice::from_ref(rule), Vec::as_slice);
+                    let fits = names.iter().any(|name| match name.as_str().unwrap() {
                         "null" => value.is_null(),
                         "boolean" => value.is_boolean(),
                         "integer" => value.is_u64() || value.is_i64(),
@@ -53,11 +54,13 @@ impl Checker<'_> {
                         "array" => value.is_array(),
                         "object" => value.is_object(),
                         other => panic!("type {other}"),
-                    };
+                    });
                     if !fits {
                         return Err(format!("{at}: {value} is no {rule}"));
                     }
                 }
+                "const" if value == rule => {}
+                "const" => return Err(format!("{at}: {value} is not {rule}")),
                 "enum" => {
                     if !rule.as_array().unwrap().contains(value) {
                         return Err(format!("{at}: {value} is none of {rule}"));
