@@ -10,6 +10,7 @@ use std::{
 use ande_config::{NodeConfig, Overrides, genesis_hash};
 use ande_keys::{without_keys, without_secrets};
 use ande_membership::{check_fallback, present};
+use ande_preflight::{check_libraries, configured_admin_token, remarks};
 use ande_primitives::with_causes;
 use ande_sync::{rebuild_state, rewind};
 use ande_telemetry::init_tracing;
@@ -20,7 +21,7 @@ use crate::{
     LONG_VERSION,
     error::{EXIT_CODES, NodeError},
     node::{self, Sockets},
-    preflight, restart,
+    restart,
 };
 
 /// Stack size of each thread. Only the pages in use take memory. Futures are large in unoptimised
@@ -147,7 +148,7 @@ pub fn main() -> ExitCode {
 
 fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
     let config = ande_config::load(&cli.config, &cli.overrides)?;
-    say(&preflight::remarks(&config));
+    say(&remarks(&config));
     raise_open_files();
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
     let started = AtomicUsize::new(0);
@@ -163,9 +164,9 @@ fn run(cli: &Cli, sockets: &Sockets) -> Result<(), NodeError> {
         .build()
         .map_err(NodeError::Runtime)?;
     let result = runtime.block_on(async {
-        preflight::libraries::check_libraries(&config).await?;
+        check_libraries(&config).await?;
         if cli.check_config || cli.command.is_none() {
-            preflight::configured_admin_token(&config)?;
+            configured_admin_token(&config)?;
         }
         if cli.check_config {
             return check_only(&config).await;

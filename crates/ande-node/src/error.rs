@@ -6,15 +6,16 @@ use std::{
     net::SocketAddr,
 };
 
-use alloy_primitives::{Address, B256};
+use alloy_primitives::B256;
 use ande_batcher::BatcherError;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
-use ande_consensus_api::{DataLayerError, EngineError, SignError};
+use ande_consensus_api::{EngineError, SignError};
 use ande_execution::ExecutionClientError;
 use ande_keys::KeyFileError;
-use ande_l1::{DeploymentError, L1Error, ReaderError, TimingError};
+use ande_l1::{L1Error, ReaderError};
 use ande_membership::MembershipError;
 use ande_peer::PeerError;
+use ande_preflight::PreflightError;
 use ande_primitives::{Era, Height};
 use ande_sequencer::SequencerError;
 use ande_signing::LinkError;
@@ -50,9 +51,9 @@ pub enum NodeError {
     /// A request to L1 failed, or its endpoints are invalid.
     #[error("L1 cannot be used")]
     L1(#[from] L1Error),
-    /// The contracts on L1 do not belong to this chain, or lack something that it needs.
-    #[error("the L1 deployment does not match this node")]
-    Deployment(#[from] DeploymentError),
+    /// A start-up check failed.
+    #[error(transparent)]
+    Preflight(#[from] PreflightError),
     /// The database failed.
     #[error("the database cannot be used")]
     Store(#[from] StoreError),
@@ -99,9 +100,6 @@ pub enum NodeError {
         /// The error of the operating system.
         source: io::Error,
     },
-    /// An epoch is too short for the configured block, batch and poll intervals.
-    #[error("the configured times do not fit the contract")]
-    Timing(#[from] TimingError),
     /// The consensus WAL cannot be read, repaired or removed.
     #[error("cannot read or repair the consensus WAL")]
     Wal(#[source] io::Error),
@@ -130,20 +128,6 @@ pub enum NodeError {
         /// Hash of its Ethereum header.
         hash: B256,
     },
-    /// The chain is new, and its settings would let an outsider harm it.
-    #[error("a new chain must not start with these settings: {}", .0.join("; "))]
-    UnsafeSettings(Vec<String>),
-    /// The posting key has another role, so a theft of that key would cost more than its ether.
-    #[error("keys.poster is {poster}, which {role}; generate a key with `ande keys new --poster`")]
-    UnsafePoster {
-        /// Address of the posting key.
-        poster: Address,
-        /// The key's other role, as the rest of a sentence.
-        role: String,
-    },
-    /// The contract has a parameter that is risky on this chain. The node only warns about it.
-    #[error("{0}")]
-    UnsafeContract(String),
     /// The node must restart because a new era began or its role changed. This is not a failure.
     #[error("era {0} began")]
     NewEra(Era),
@@ -156,9 +140,6 @@ pub enum NodeError {
     /// The external execution client is misconfigured or does not respond.
     #[error("the execution client cannot be used")]
     Client(#[source] ExecutionClientError),
-    /// A request to the Celestia node failed.
-    #[error(transparent)]
-    DataLayer(#[from] DataLayerError),
     /// The consensus engine failed.
     #[error(transparent)]
     Engine(#[from] EngineError),
@@ -177,23 +158,21 @@ impl NodeError {
         // These matches have no wildcard, so that whoever adds a variant must choose its code.
         match self {
             Self::Membership(error) => membership_exit_code(error),
+            Self::Preflight(error) => preflight_exit_code(error),
             Self::Sync(error) => sync_exit_code(error),
             Self::Guard(error) => guard_exit_code(error),
             Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
             Self::Sign(SignError::Unavailable(_)) => EXIT_FAILURE,
-            Self::Key(_) | Self::Sign(_) | Self::UnsafePoster { .. } => EXIT_KEY,
+            Self::Key(_) | Self::Sign(_) => EXIT_KEY,
             Self::Config(_)
             | Self::Genesis(_)
             | Self::L1(_)
-            | Self::Deployment(_)
-            | Self::Timing(_)
             | Self::Client(_)
             | Self::Celestia(_)
             | Self::NeedsState { .. }
             | Self::AttesterWithoutBridge
-            | Self::UntrustedHistory { .. }
-            | Self::UnsafeSettings(_) => EXIT_CONFIG,
+            | Self::UntrustedHistory { .. } => EXIT_CONFIG,
             Self::Store(_)
             | Self::Reader(_)
             | Self::Sequencer(_)
@@ -202,11 +181,9 @@ impl NodeError {
             | Self::Log(_)
             | Self::Listen { .. }
             | Self::Wal(_)
-            | Self::UnsafeContract(_)
             | Self::NewEra(_)
             | Self::Restart(_)
             | Self::Signer(_)
-            | Self::DataLayer(_)
             | Self::Engine(_)
             | Self::Service(_)
             | Self::Peer(_) => EXIT_FAILURE,
@@ -239,6 +216,16 @@ impl NodeError {
     /// Converts the result of an `ande-membership` watcher into the result of a service.
     pub(crate) fn on_new_era(era: Option<Era>) -> Result<(), Self> {
         era.map_or(Ok(()), |era| Err(Self::NewEra(era)))
+    }
+}
+
+fn preflight_exit_code(error: &PreflightError) -> u8 {
+    use PreflightError as E;
+    match error {
+        E::Store(error) if error.is_permanent() => EXIT_CONFIG,
+        E::Key(_) | E::UnsafePoster { .. } => EXIT_KEY,
+        E::Config(_) | E::Genesis(_) | E::L1(_) | E::Deployment(_) | E::Timing(_) | E::Client(_) | E::Celestia(_) | E::UnsafeSettings(_) => EXIT_CONFIG,
+        E::Store(_) | E::UnsafeContract(_) | E::DataLayer(_) => EXIT_FAILURE,
     }
 }
 
@@ -312,6 +299,7 @@ fn is_disk_full(error: &io::Error) -> bool {
 #[cfg(test)]
 mod tests {
     use alloy_primitives::{Address, B256};
+    use ande_l1::DeploymentError;
     use ande_primitives::{NodeId, with_causes};
 
     use super::*;
@@ -320,14 +308,14 @@ mod tests {
         GuardError::Io { doing: "write", path: "guard".into(), source: kind.into() }
     }
 
-    /// Wraps an error in each way in which it can reach `main`.
-    fn on_every_path<E>(make: impl Fn() -> E) -> [NodeError; 4]
+    /// Wraps an error in the error type of each crate through which it can reach `main`.
+    fn on_every_path<E>(make: impl Fn() -> E) -> Vec<NodeError>
     where
-        E: Into<NodeError> + Into<SyncError> + Into<MembershipError>,
+        E: Into<PreflightError> + Into<SyncError> + Into<MembershipError>,
     {
         let membership = || Into::<MembershipError>::into(make());
-        [
-            make().into(),
+        vec![
+            NodeError::Preflight(make().into()),
             NodeError::Sync(make().into()),
             NodeError::Membership(membership()),
             NodeError::Sync(membership().into()),
@@ -336,8 +324,11 @@ mod tests {
 
     #[test]
     fn exit_code_and_message_do_not_depend_on_the_crate_that_failed() {
-        let l1 = on_every_path(|| L1Error::NoCode(Address::ZERO));
-        let newer = on_every_path(|| StoreError::NewerSchema { found: 9, known: 3 });
+        let no_code = || L1Error::NoCode(Address::ZERO);
+        let newer_schema = || StoreError::NewerSchema { found: 9, known: 3 };
+        let (mut l1, mut newer) = (on_every_path(no_code), on_every_path(newer_schema));
+        l1.push(no_code().into());
+        newer.push(newer_schema().into());
         assert!(newer.iter().all(NodeError::is_about_foreign_data));
         for errors in [l1, newer, on_every_path(|| DeploymentError::NoBlobs)] {
             for error in &errors {
@@ -372,7 +363,8 @@ mod tests {
             (SyncError::UnreadForks(L1Error::NoCode(Address::ZERO)).into(), 1),
             (SyncError::NotRewound { to: first, reason: "" }.into(), 1),
             (NodeError::NeedsState { first }, 78),
-            (NodeError::UnsafeSettings(Vec::new()), 78),
+            (PreflightError::UnsafeSettings(Vec::new()).into(), 78),
+            (PreflightError::UnsafePoster { poster: Address::ZERO, role: String::new() }.into(), 77),
             (NodeError::NewEra(Era(1)), 1),
         ];
         for (error, code) in cases {

@@ -12,16 +12,13 @@
 //! 1. It enters the phase that applies to the next block: a configured cluster or L1 contracts.
 //! 2. It opens the database and the slashing protection file (`node/storage.rs`).
 //! 3. It connects to the settlement chain (L1), if there is one, and checks the deployment
-//!    (`node/l1.rs`, `preflight/`).
+//!    (`node/l1.rs`, `ande-preflight`).
 //! 4. It opens the executor, the mempool and the chain (`node/chain.rs`).
 //! 5. It starts the batcher (`node/batches.rs`), the watchers, and the servers (`node/servers.rs`).
 //! 6. It starts an engine (`node/consensus.rs`). A validator runs Tendermint consensus. A follower
 //!    runs the follower engine (`node/follower.rs`) and relays its clients' transactions to the
 //!    validators (`node/tx_relay.rs`). A validator with a remote signer follows until the signer
 //!    serves it (`node/standby.rs`).
-//!
-//! Tools run the start-up checks without starting a node: see [`check_settlement`],
-//! [`check_client`], [`check_celestia`] and [`remarks`].
 //!
 //! # Invariants
 //!
@@ -39,21 +36,11 @@
 mod cli;
 mod error;
 mod node;
-mod preflight;
 mod restart;
 
 pub use ande_rpc::{PORTAL_INDEX, PORTAL_PATH};
 pub use cli::{exit_codes, main, parse_arguments};
 pub use error::{EXIT_CODES, NodeError};
-use preflight::ops_access;
-pub use preflight::{
-    check_celestia, check_client, check_client_secret, check_settlement, configured_admin_token,
-    fees::coming_fees,
-    lacks_beacon,
-    libraries::check_libraries,
-    remarks,
-    risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk},
-};
 
 /// The version and the commit, as `--version` prints them: `0.4.0 (abcdef123456)`.
 pub const LONG_VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("ANDE_GIT_SHA"), ")");

@@ -1,4 +1,4 @@
-//! Checks the contracts on the settlement chain (L1) against the node's configuration.
+//! Checks the contracts on L1 against the node's configuration.
 
 use std::time::Duration;
 
@@ -8,11 +8,11 @@ use ande_l1::{
     DeploymentError, L1Error, L1Reader, Timing, can_stage, check_timing, read_tip, unless_refused,
 };
 use ande_primitives::{Height, with_causes};
+use ande_store::ChainReader;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::{fees, risks};
-use crate::error::NodeError;
+use crate::{error::PreflightError, fees, risks};
 
 /// Delay between attempts while L1 is unreachable.
 const RETRY_DELAY: Duration = Duration::from_secs(2);
@@ -20,6 +20,23 @@ const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// and retries less often.
 const ATTEMPTS_WITH_SETS: u32 = 2;
 const RETRY_DELAY_WITH_SETS: Duration = Duration::from_secs(30);
+
+/// Runs a node's start-up checks of L1 once: the chain id, the contracts and the timing.
+///
+/// # Errors
+/// The first check that fails.
+pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result<(), PreflightError> {
+    let mut reader =
+        L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
+    // The user who runs the tool may lack permission to read the data directory.
+    let chain = ChainReader::find(&config.data_dir).await.ok().flatten();
+    let mut has_data = false;
+    if let Some(chain) = &chain {
+        reader = reader.beside(chain).await?;
+        has_data = chain.last_set().await?.is_some();
+    }
+    verify_once(&reader, config, genesis_hash, has_data).await?
+}
 
 /// Rejects a wrong L1, wrong contracts, and timing that would stall the chain at every epoch on any
 /// L1.
@@ -30,13 +47,13 @@ const RETRY_DELAY_WITH_SETS: Duration = Duration::from_secs(30);
 ///
 /// # Errors
 /// The deployment is wrong.
-pub(crate) async fn verify(
+pub async fn verify_deployment(
     reader: &L1Reader,
     config: &NodeConfig,
     read_to: Option<u64>,
     genesis_hash: B256,
     stop: &CancellationToken,
-) -> Result<(), NodeError> {
+) -> Result<(), PreflightError> {
     let (mut attempt, mut was_behind) = (0u32, false);
     loop {
         attempt = attempt.saturating_add(1);
@@ -51,7 +68,7 @@ pub(crate) async fn verify(
                 }
                 return Ok(());
             }
-            Err(NodeError::Deployment(DeploymentError::L1(error))) if error.is_transient() => {
+            Err(PreflightError::Deployment(DeploymentError::L1(error))) if error.is_transient() => {
                 warn!(attempt, %error, "L1 cannot be reached");
                 if read_to.is_some() && attempt >= ATTEMPTS_WITH_SETS {
                     warn!("continuing with the stored validator sets until L1 can be read");
@@ -94,12 +111,12 @@ pub(crate) async fn verify(
 ///
 /// # Errors
 /// The first failure that does not depend on the current state of L1.
-pub(crate) async fn verify_once(
+async fn verify_once(
     reader: &L1Reader,
     config: &NodeConfig,
     genesis_hash: B256,
     has_data: bool,
-) -> Result<Result<(), NodeError>, NodeError> {
+) -> Result<Result<(), PreflightError>, PreflightError> {
     let contract = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
     // Without staging, validators would certify blocks that nobody can post.
     let client = reader.client().by_majority();
@@ -114,7 +131,7 @@ pub(crate) async fn verify_once(
         return Ok(missing.map_or(Ok(()), |missing| Err(missing.into())));
     }
     let risk = match check_risks(reader, config, has_data).await? {
-        None => fees::of_contract(&client, config).await.map_err(DeploymentError::L1)?,
+        None => fees::contract_warning(&client, config).await.map_err(DeploymentError::L1)?,
         risk => risk,
     };
     let at_best =
@@ -134,38 +151,38 @@ pub(crate) async fn verify_once(
     Ok(match missing {
         Some(missing) => Err(missing.into()),
         None => check_timing(epoch_blocks, &timing)
-            .map_err(NodeError::from)
+            .map_err(PreflightError::from)
             .and_then(|()| Ok(check_pauses(config, contract.halt_timeout)?))
-            .and_then(|()| risk.map_or(Ok(()), |risk| Err(NodeError::UnsafeContract(risk)))),
+            .and_then(|()| risk.map_or(Ok(()), |risk| Err(PreflightError::UnsafeContract(risk)))),
     })
 }
 
 /// Rejects the [risks] of a new chain. A chain is new if this node has no data of it and the
 /// contract has no batch. For any other chain, returns the risk of the contract; the risks of the
-/// configuration are among its [remarks](crate::remarks).
+/// configuration are among its [remarks](crate::remarks()).
 ///
 /// # Errors
-/// [`NodeError::UnsafeSettings`], or L1 cannot be read.
+/// [`PreflightError::UnsafeSettings`], or L1 cannot be read.
 pub(crate) async fn check_risks(
     reader: &L1Reader,
     config: &NodeConfig,
     has_data: bool,
-) -> Result<Option<String>, NodeError> {
+) -> Result<Option<String>, PreflightError> {
     let client = reader.client().by_majority();
-    let of_contract = risks::of_contract(&client, config).await.map_err(DeploymentError::L1)?;
+    let contract_risk = risks::contract_risk(&client, config).await.map_err(DeploymentError::L1)?;
     if has_data {
-        return Ok(of_contract);
+        return Ok(contract_risk);
     }
-    let mut all = risks::of_config(config);
-    all.extend(of_contract.clone());
+    let mut all = risks::config_risks(config);
+    all.extend(contract_risk.clone());
     if all.is_empty() {
         return Ok(None);
     }
     let latest = client.latest_block().await.map_err(DeploymentError::L1)?;
     let tip = read_tip(&client, config.l1.coordinator, latest.hash).await;
     match tip.map_err(DeploymentError::L1)?.end_height {
-        Height(0) => Err(NodeError::UnsafeSettings(all)),
-        _ => Ok(of_contract),
+        Height(0) => Err(PreflightError::UnsafeSettings(all)),
+        _ => Ok(contract_risk),
     }
 }
 

@@ -7,7 +7,7 @@ use ande_contracts::AndeConsensus;
 use ande_fees::{FeeParams, FeeSchedule};
 use ande_l1::{L1Client, L1Error, is_development_chain_id};
 
-use super::risks::is_public_validator;
+use crate::risks::is_public_validator;
 
 /// The highest `batchGas` per byte of `batcher.max_data_bytes` at which a full batch has paid its
 /// cost (invariant J3).
@@ -21,7 +21,7 @@ pub fn coming_fees(schedule: &FeeSchedule) -> impl Iterator<Item = &FeeParams> {
 }
 
 /// Returns the warnings about a validator's `[batcher]` section on a chain with fees.
-pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
+pub(crate) fn config_warnings(config: &NodeConfig) -> Vec<String> {
     let mut warnings = Vec::new();
     let batcher = &config.batcher;
     // The nodes of the Docker testnet advertise container names, and so count as public.
@@ -65,7 +65,7 @@ pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
 ///
 /// # Errors
 /// L1 cannot be read.
-pub(crate) async fn of_contract(
+pub(crate) async fn contract_warning(
     client: &L1Client,
     config: &NodeConfig,
 ) -> Result<Option<String>, L1Error> {

@@ -2,7 +2,7 @@
 
 use ande_config::{ConfigError, ConfigProblems, NodeConfig};
 
-use crate::error::NodeError;
+use crate::error::PreflightError;
 
 /// The compressed size decides where a batch ends, and differs between versions of zstd.
 const ZSTD: &str = "1.5.7";
@@ -13,9 +13,9 @@ const MIN_SQLITE: [u32; 3] = [3, 51, 3];
 ///
 /// # Errors
 /// Each library that has another version, with the remedy.
-pub async fn check_libraries(config: &NodeConfig) -> Result<(), NodeError> {
+pub async fn check_libraries(config: &NodeConfig) -> Result<(), PreflightError> {
     let signs_batches = config.contracts().is_some() && config.keys.validator.is_some();
-    let zstd = zstd_problem(ande_sync::zstd_version()).filter(|_| signs_batches);
+    let zstd = zstd_problem(zstd::zstd_safe::version_string()).filter(|_| signs_batches);
     let sqlite = sqlite_problem(&ande_store::sqlite_version().await?);
     let problems: Vec<_> = zstd.into_iter().chain(sqlite).collect();
     if problems.is_empty() {
@@ -50,7 +50,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_bundled_libraries_pass_and_those_of_debian_12_do_not() {
-        assert_eq!(zstd_problem(ande_sync::zstd_version()), None);
+        assert_eq!(zstd_problem(zstd::zstd_safe::version_string()), None);
         assert_eq!(sqlite_problem(&ande_store::sqlite_version().await.unwrap()), None);
         assert!(zstd_problem("1.5.4").is_some() && zstd_problem("1.5.8").is_some());
         assert!(sqlite_problem("3.40.1").is_some() && sqlite_problem("3.51.2").is_some());

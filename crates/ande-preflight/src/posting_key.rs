@@ -11,17 +11,17 @@ use ande_contracts::AndeConsensus;
 use ande_l1::{L1Client, L1Error};
 use tracing::debug;
 
-use crate::error::NodeError;
+use crate::error::PreflightError;
 
 /// Delay between attempts while L1 cannot be read.
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Resolves only if `poster` has another role. A node runs this check in the background, so that it
 /// still starts while L1 is unreachable.
-pub(crate) async fn check(client: L1Client, consensus: Address, poster: Address) -> NodeError {
+pub async fn check_posting_key(client: L1Client, consensus: Address, poster: Address) -> PreflightError {
     loop {
         match role_of(&client, consensus, poster).await {
-            Ok(Some(role)) => return NodeError::UnsafePoster { poster, role },
+            Ok(Some(role)) => return PreflightError::UnsafePoster { poster, role },
             Ok(None) => return std::future::pending().await,
             Err(error) => debug!(%error, "cannot check the posting key yet"),
         }

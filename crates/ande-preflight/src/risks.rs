@@ -22,7 +22,7 @@ pub const MIN_PROPOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Whether the node is a validator that others can reach. A follower proposes nothing, and a
 /// validator that advertises a loopback address is part of a local network.
-pub(super) fn is_public_validator(config: &NodeConfig) -> bool {
+pub(crate) fn is_public_validator(config: &NodeConfig) -> bool {
     let advertised = &config.p2p.advertise;
     let is_local = advertised.starts_with("localhost:")
         || advertised.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback());
@@ -30,7 +30,7 @@ pub(super) fn is_public_validator(config: &NodeConfig) -> bool {
 }
 
 /// Returns the risks of a public validator's configuration, each with its remedy.
-pub(crate) fn of_config(config: &NodeConfig) -> Vec<String> {
+pub(crate) fn config_risks(config: &NodeConfig) -> Vec<String> {
     if !is_public_validator(config) {
         return Vec::new();
     }
@@ -92,7 +92,7 @@ pub fn genesis_risk(genesis: &EvmGenesis) -> Option<String> {
 ///
 /// # Errors
 /// L1 cannot be read.
-pub(crate) async fn of_contract(
+pub(crate) async fn contract_risk(
     client: &L1Client,
     config: &NodeConfig,
 ) -> Result<Option<String>, L1Error> {

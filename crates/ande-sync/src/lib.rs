@@ -77,4 +77,3 @@ pub use rewind::rewind;
 pub use snapshot::fuzzing;
 pub use snapshot::{Exported, export_snapshot, export_state, import_snapshot};
 pub use state_sync::{fetch::fetch_snapshot, install::Imported};
-pub use zstd::zstd_safe::version_string as zstd_version;

@@ -13,6 +13,7 @@ use ande_execution::EvmReader;
 use ande_l1::{BlobSource, TxConfig, TxKey, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
+use ande_preflight::check_posting_key;
 use ande_rpc::{AttestationSource, Draining};
 use ande_sync::is_held;
 use futures::FutureExt as _;
@@ -23,7 +24,7 @@ use super::{
     l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
     voting_key::VotingKey,
 };
-use crate::{error::NodeError, preflight::poster};
+use crate::error::NodeError;
 
 /// The services that sign batches on request.
 #[derive(Default)]
@@ -82,7 +83,7 @@ pub(super) async fn start(
     };
     let voting_key = voting_key.map(manager);
     if voting_key.is_some() {
-        let check = poster::check(client.by_majority(), config.l1.consensus, keys.poster.address());
+        let check = check_posting_key(client.by_majority(), config.l1.consensus, keys.poster.address());
         let check = node.stop.clone().run_until_cancelled_owned(check);
         services.spawn("posting key check", async { check.await.map_or(Ok(()), Err) });
     }

@@ -1,15 +1,16 @@
-//! Connects a node to the settlement chain (L1): checks the deployment and starts the L1 reader.
+//! Connects a node to L1: checks the deployment and starts the L1 reader.
 
 use alloy::eips::BlockId;
 use ande_config::{Genesis, NodeConfig};
 use ande_l1::{L1Client, L1Reader, L1View, Pace, ReaderError, read_beginning};
+use ande_preflight::verify_deployment;
 use ande_primitives::Height;
 use ande_store::Store;
 use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use crate::{error::NodeError, preflight::deployment::verify};
+use crate::error::NodeError;
 
 /// The connection to L1, as the services of a node use it.
 pub(super) struct Settlement {
@@ -46,13 +47,13 @@ impl Settlement {
         let cursor = store.l1_cursor().await?;
         let read_to = has_sets.then(|| cursor.map_or(0, |cursor| cursor.number));
         if !has_sets {
-            verify(&reader, config, None, genesis_hash, stop).await?;
+            verify_deployment(&reader, config, None, genesis_hash, stop).await?;
         }
         let check = tokio::spawn({
             let (reader, config, stop) = (reader.clone(), config.clone(), stop.clone());
             async move {
                 if has_sets {
-                    let verified = verify(&reader, &config, read_to, genesis_hash, &stop);
+                    let verified = verify_deployment(&reader, &config, read_to, genesis_hash, &stop);
                     stop.run_until_cancelled(verified).await.transpose()?;
                 }
                 stop.cancelled().await;

@@ -5,9 +5,11 @@ use std::sync::Arc;
 use ande_config::{ExecutorConfig, Genesis, Mode, NodeConfig};
 use ande_consensus_api::View;
 use ande_forks::ForkSchedule;
+use ande_keys::own_admin_token;
 use ande_peer::{Hello, PeerAuth};
-use ande_primitives::Height;
-use ande_rpc::{Draining, NodeInfo, Portal, RpcServices, Threads};
+use ande_preflight::configured_admin_token;
+use ande_primitives::{Height, with_causes};
+use ande_rpc::{Draining, NodeInfo, OpsAccess, Portal, RpcServices, Threads};
 use tokio::sync::watch;
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
@@ -49,7 +51,7 @@ pub(super) fn start(
         attester,
         acceptances: acceptances.clone(),
         apis: config.rpc.apis.clone(),
-        access: crate::ops_access(config)?,
+        access: ops_access(config)?,
         ingress,
         metrics: node.metrics.clone(),
         engine_metrics: Some(ande_consensus_bft::export_metrics),
@@ -95,6 +97,20 @@ pub(super) fn start(
         last.cancel();
         drop(ops.await);
     })
+}
+
+/// Returns who may use the operators' endpoints. Generates a token in the data directory if none is
+/// configured.
+fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
+    let token = match config.admin_token_file {
+        Some(_) => configured_admin_token(config)?,
+        None => own_admin_token(&config.own_admin_token_file())
+            .inspect_err(|error| {
+                tracing::warn!(error = with_causes(error), "no admin token: rejecting all admin_* calls");
+            })
+            .ok(),
+    };
+    Ok(OpsAccess::new(token.as_deref().map(String::as_str), config.rpc.serve_status))
 }
 
 /// Returns the token whose cancellation restarts the node.

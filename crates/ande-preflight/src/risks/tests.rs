@@ -13,8 +13,8 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::{
-    error::NodeError,
-    preflight::{deployment::check_risks, fees},
+    error::PreflightError,
+    deployment::check_risks, fees,
 };
 
 const BILLION: u64 = 1_000_000_000;
@@ -80,7 +80,7 @@ fn each_risk_names_its_remedy() {
     ];
     for (gas_limit, has_osaka, change, remedies) in cases {
         let (config, _dir) = config(gas_limit, has_osaka, change);
-        let risks = of_config(&config);
+        let risks = config_risks(&config);
         assert_eq!(risks.len(), remedies.len(), "{remedies:?}: {risks:?}");
         for (risk, remedy) in risks.iter().zip(remedies) {
             assert!(risk.contains(remedy), "{risk}");
@@ -106,7 +106,7 @@ fn risks_follow_the_scheduled_fees_and_gas_limits() {
         (UNCAPPED_GAS_LIMIT, false, after_osaka, None),
     ] {
         let (config, _dir) = scheduled(gas_limit, has_osaka, &keys, |_| {});
-        let risks = of_config(&config);
+        let risks = config_risks(&config);
         assert_eq!(risks.len(), usize::from(remedy.is_some()), "{keys}: {risks:?}");
         assert!(risks.iter().zip(remedy).all(|(risk, remedy)| risk.contains(remedy)), "{risks:?}");
     }
@@ -127,8 +127,8 @@ fn posting_that_the_fund_does_not_cover_is_only_a_warning() {
         let warnings = |keys: Value, change: Change| {
             let (mut config, _dir) = scheduled(REACHABLE_GAS_LIMIT, true, &keys, change);
             edit(&mut config.batcher);
-            let warnings = fees::of_config(&config);
-            assert!(of_config(&config).is_empty());
+            let warnings = fees::config_warnings(&config);
+            assert!(config_risks(&config).is_empty());
             assert!(warnings.iter().all(|warning| crate::remarks(&config).contains(warning)));
             warnings
         };
@@ -152,7 +152,7 @@ async fn only_a_new_chain_is_rejected() {
     };
     assert!(matches!(check(REACHABLE_GAS_LIMIT, false).await, Ok(None)));
     let rejected = check(REACHABLE_GAS_LIMIT + 1, false).await;
-    assert!(matches!(rejected, Err(NodeError::UnsafeSettings(_))), "{rejected:?}");
+    assert!(matches!(rejected, Err(PreflightError::UnsafeSettings(_))), "{rejected:?}");
     assert!(matches!(check(REACHABLE_GAS_LIMIT + 1, true).await, Ok(None)));
 
     // A node without data joins a chain that has blocks: this coordinator takes over at height 30.
@@ -164,7 +164,7 @@ async fn only_a_new_chain_is_rejected() {
     let warns = async |keys: Value| {
         let (mut config, _dir) = scheduled(REACHABLE_GAS_LIMIT, true, &keys, |_| {});
         config.l1 = l1.config(Finality::Finalized);
-        fees::of_contract(reader.client(), &config).await.unwrap().is_some()
+        fees::contract_warning(reader.client(), &config).await.unwrap().is_some()
     };
     assert!(warns(json!({})).await, "registration is open");
     assert!(warns(json!({ "fees": [{ "time": 0 }, { "time": 5, "enabled": false }] })).await);
@@ -175,7 +175,7 @@ async fn only_a_new_chain_is_rejected() {
     (capped.maxWeightBps, capped.permissioned) = (3_300, true);
     contract.configure(capped).send().await.unwrap().get_receipt().await.unwrap();
     assert!(!warns(json!({})).await, "registration is closed");
-    // Only contracts before version 0.4 allow open registration with a cap. This clears
+    // Only earlier contracts allow open registration with a cap. This clears
     // `RegistryState.permissioned`, which is bit 40 of slot 3.
     let slot = U256::from(3);
     let mut registry = l1.bank().get_storage_at(l1.consensus, slot).await.unwrap();
