@@ -16,8 +16,8 @@ use tracing::{info, warn};
 use crate::{
     BatcherError, Ledger,
     accepted::{Acceptance, Accepted, AcceptedBatch},
-    equivocation::EquivocationDetector,
     ledger::{MAX_STEPS, is_escape},
+    seen_checkpoints::SeenCheckpoints,
 };
 
 /// Delay before the search for a missing acceptance event is repeated.
@@ -32,7 +32,7 @@ const CURSOR: &str = "batcher/acceptances_read";
 pub(crate) struct BatchTracker {
     ledger: Ledger,
     accepted: Accepted,
-    equivocations: EquivocationDetector,
+    seen_checkpoints: SeenCheckpoints,
     /// Acceptances after the cursor, by batch number.
     known: BTreeMap<u64, Acceptance>,
     /// The final L1 block at the time when `known` was read.
@@ -63,7 +63,7 @@ impl BatchTracker {
     pub(crate) async fn start(
         ledger: Ledger,
         accepted: Accepted,
-        equivocations: EquivocationDetector,
+        seen_checkpoints: SeenCheckpoints,
     ) -> Result<Self, BatcherError> {
         let store = ledger.store();
         let finalized = store
@@ -80,7 +80,7 @@ impl BatchTracker {
         Ok(Self {
             ledger,
             accepted,
-            equivocations,
+            seen_checkpoints,
             known: BTreeMap::new(),
             known_final: 0,
             known_latest: B256::ZERO,
@@ -266,7 +266,7 @@ impl BatchTracker {
                 if let Some(reason) = missing {
                     warn!(batch = index, reason, "adopting a batch without its data");
                 }
-                self.equivocations.saw_accepted(&row).await?;
+                self.seen_checkpoints.saw_accepted(&row).await?;
                 self.ledger.adopt(&row).await?;
                 info!(batch = index, end = %row.header.end_height, "batch adopted from L1");
                 failpoint("batcher-after-include").await;

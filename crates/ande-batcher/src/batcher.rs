@@ -1,4 +1,4 @@
-//! The batcher service and its three loops.
+//! The batcher service and its two loops.
 
 use std::{
     collections::BTreeSet,
@@ -6,10 +6,12 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alloy_primitives::Address;
 use ande_clock::now_ms;
 use ande_consensus_api::{ConsensusSigner, DataLayer};
-use ande_l1::{BlobSource, Coordinators, L1View, Pace, TxManager};
+use ande_l1::{
+    BlobSource, Coordinators, L1View, Pace, RefundTag, RetryPause, TakeoverTimer, TxManager,
+    takeover_delay,
+};
 use ande_peer::PeerClient;
 use ande_primitives::Height;
 use ande_telemetry::{BatchStateLabels, Metrics};
@@ -18,20 +20,11 @@ use tokio_util::sync::CancellationToken;
 use tracing::{error, info, warn};
 
 use crate::{
-    BatcherConfig, BatcherError, CheckpointService, Ledger,
-    accepted::Accepted,
-    batch_tracker::BatchTracker,
-    equivocation::EquivocationDetector,
-    keeper::{Keeper, Turns},
-    poster::Poster,
-    prepare::Preparer,
-    refund_tag::RefundTag,
-    submit::Submitter,
-    turn::{Pause, Waiting, step},
+    BatcherConfig, BatcherError, CheckpointService, Ledger, accepted::Accepted,
+    batch_tracker::BatchTracker, config::POLL_INTERVAL, poster::Poster, prepare::Preparer,
+    seen_checkpoints::SeenCheckpoints, submit::Submitter,
 };
 
-/// Maximum interval between two iterations of a loop when nothing changes.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Interval between checks of pending L1 transactions.
 const HOUSEKEEPING_INTERVAL: Duration = Duration::from_secs(30);
 /// Retention of checkpoint signatures. It exceeds the time for which the production profile accepts
@@ -51,7 +44,7 @@ pub struct BatcherParts {
     pub peers: PeerClient,
     /// Sends L1 transactions with the posting key.
     pub transactions: TxManager,
-    /// Sends L1 transactions with the voting key, if that is not the posting key.
+    /// The manager of the voting key, if that is not the posting key. The batcher only reconciles its journal.
     pub voting_key: Option<TxManager>,
     /// Reads the blobs of accepted batches.
     pub blobs: BlobSource,
@@ -59,8 +52,6 @@ pub struct BatcherParts {
     pub pace: Pace,
     /// The DA layer, if one is configured.
     pub layer: Option<Arc<dyn DataLayer>>,
-    /// The consensus contract.
-    pub consensus: Address,
     /// The node's view of L1.
     pub view: watch::Receiver<L1View>,
     /// Metrics.
@@ -75,10 +66,9 @@ impl core::fmt::Debug for BatcherParts {
 
 /// Cuts, certifies, posts and tracks batches.
 ///
-/// The batcher runs three loops. The tracking loop runs on every node: it cuts batches and
+/// The batcher runs two loops. The tracking loop runs on every node: it cuts batches and
 /// reconciles their rows with L1. The posting loop posts the next batch when it is this node's
-/// turn. The keeper loop sends the other calls that the contracts need. The loops share only the
-/// rows and the key, so a slow L1 transaction delays nothing but the next transaction.
+/// turn. The loops share only the rows and the key, so a slow L1 transaction delays nothing but the next transaction.
 #[derive(Debug)]
 pub struct Batcher {
     config: BatcherConfig,
@@ -112,15 +102,14 @@ impl Batcher {
             shutdown.cancelled().await;
             return Ok(());
         }
-        let kept = keep(config, parts.clone(), shutdown.clone());
         let posted = post(config, parts, shutdown.clone());
-        tokio::try_join!(tracked, posted, kept).map(|_| ())
+        tokio::try_join!(tracked, posted).map(|_| ())
     }
 }
 
 /// Cuts batches and keeps rows and settled heads up to date.
 async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
-    let equivocations = equivocations(&parts);
+    let seen_checkpoints = seen_checkpoints(&parts);
     let BatcherParts {
         ledger,
         transactions,
@@ -135,7 +124,7 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
     // A majority of the endpoints must agree on which batches are accepted.
     let client = transactions.client().by_majority();
     let accepted = Accepted { client, coordinators: Coordinators::default(), blobs, layer };
-    let mut tracker = BatchTracker::start(ledger.clone(), accepted, equivocations).await?;
+    let mut tracker = BatchTracker::start(ledger.clone(), accepted, seen_checkpoints).await?;
     let mut heads = ledger.store().heads();
     let mut housekeeping: Option<Instant> = None;
     let mut reported = None;
@@ -153,7 +142,8 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
         };
         metrics.settlement_created.inc_by(cut);
         let seen = view.borrow_and_update().clone();
-        let takeover = step(config.takeover, &seen) * config.transactions(config.max_data_bytes);
+        let takeover =
+            takeover_delay(config.takeover, &seen) * config.transactions(config.max_data_bytes);
         let unpaid = ledger.fees().at(now_ms() / 1_000).map_or(0, |fees| fees.idle_interval_ms);
         let interval = config.interval.max(Duration::from_millis(unpaid));
         metrics.batcher_interval.set((interval + takeover).as_secs_f64());
@@ -207,7 +197,7 @@ async fn post(
 ) -> Result<(), BatcherError> {
     let mut heads = parts.ledger.store().heads();
     let mut view = parts.view.clone();
-    let equivocations = equivocations(&parts);
+    let seen_checkpoints = seen_checkpoints(&parts);
     let mut poster = Poster {
         preparer: Preparer {
             config,
@@ -217,7 +207,7 @@ async fn post(
             peers: parts.peers,
             transactions: parts.transactions.clone(),
             view: parts.view.clone(),
-            equivocations,
+            seen_checkpoints,
             bundles: Mutex::default(),
             layer: parts.layer,
             puts: Mutex::default(),
@@ -234,12 +224,12 @@ async fn post(
         takeover: config.takeover,
         view: parts.view,
         metrics: parts.metrics,
-        waiting: Waiting::default(),
+        waiting: TakeoverTimer::default(),
         taken_over: None,
         queued: BTreeSet::new(),
-        pause: Pause::default(),
+        pause: RetryPause::default(),
     };
-    let tick = tick(&config);
+    let tick = config.tick();
     let work = async {
         loop {
             if parts.signer.is_active() && poster.step().await? {
@@ -255,36 +245,8 @@ async fn post(
     until_shutdown(&shutdown, work).await
 }
 
-/// Runs the keeper, which sends the permissionless maintenance calls of the contracts.
-async fn keep(
-    config: BatcherConfig,
-    parts: BatcherParts,
-    shutdown: CancellationToken,
-) -> Result<(), BatcherError> {
-    let mut keeper = Keeper {
-        store: parts.ledger.store().clone(),
-        own: parts.signer.address(),
-        transactions: parts.transactions,
-        voting_key: parts.voting_key,
-        consensus: parts.consensus,
-        view: parts.view,
-        metrics: parts.metrics,
-        takeover: config.takeover,
-        turns: Turns::default(),
-    };
-    let tick = tick(&config);
-    let work = async {
-        loop {
-            if !(parts.signer.is_active() && keeper.step().await?) {
-                tokio::time::sleep(tick).await;
-            }
-        }
-    };
-    until_shutdown(&shutdown, work).await
-}
-
-fn equivocations(parts: &BatcherParts) -> EquivocationDetector {
-    EquivocationDetector {
+fn seen_checkpoints(parts: &BatcherParts) -> SeenCheckpoints {
+    SeenCheckpoints {
         store: parts.ledger.store().clone(),
         domain: parts.signer.domain().clone(),
         metrics: parts.metrics.clone(),
@@ -297,11 +259,6 @@ async fn until_shutdown(
     work: impl Future<Output = Result<(), BatcherError>>,
 ) -> Result<(), BatcherError> {
     shutdown.run_until_cancelled(work).await.unwrap_or(Ok(()))
-}
-
-/// The polling interval, which must be shorter than the takeover time that it measures.
-fn tick(config: &BatcherConfig) -> Duration {
-    POLL_INTERVAL.min(config.takeover.max(Duration::from_millis(50)) / 2)
 }
 
 async fn keep_house(

@@ -16,7 +16,7 @@ use ande_store::BatchRow;
 use futures::{StreamExt as _, future, stream::FuturesUnordered};
 use tracing::debug;
 
-use crate::{BatcherError, CheckpointService, equivocation::EquivocationDetector};
+use crate::{BatcherError, CheckpointService, seen_checkpoints::SeenCheckpoints};
 
 /// Size in bytes at which the list of rejections in an error stops growing.
 const MAX_REFUSALS: usize = 600;
@@ -44,7 +44,7 @@ pub(crate) struct Collector<'a> {
     pub(crate) peers: &'a PeerClient,
     pub(crate) view: &'a L1View,
     pub(crate) set: &'a EpochSet,
-    pub(crate) equivocations: &'a EquivocationDetector,
+    pub(crate) seen_checkpoints: &'a SeenCheckpoints,
 }
 
 impl Collector<'_> {
@@ -79,7 +79,7 @@ impl Collector<'_> {
         let signatures: Vec<_> = signed.given.iter().map(|(signer, it)| (*signer, *it)).collect();
         // This node's own signature stays private unless it becomes part of a certificate.
         let others = signatures.iter().copied().filter(|entry| entry.0 != self.signer.address());
-        self.equivocations.saw(request.checkpoint, others).await?;
+        self.seen_checkpoints.saw(request.checkpoint, others).await?;
         if self.is_quorum(&signed) {
             return QuorumCertificate::assemble(
                 row.attempt,

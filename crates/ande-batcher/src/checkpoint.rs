@@ -9,7 +9,7 @@ use ande_batch_codec::{
 };
 use ande_clock::now_ms;
 use ande_consensus_api::{ConsensusSigner, DataLayer, DataLayerError, SignError};
-use ande_l1::{BlobBundle, L1View};
+use ande_l1::{BlobBundle, L1View, takeover_delay};
 use ande_peer::{CheckpointRequest, PeerRefusal};
 use ande_primitives::{
     BatchHeader, CommitSignature, DaKind, DaPointer, EpochSet, Member, NodeId, Signature,
@@ -24,7 +24,7 @@ use crate::{
     BatcherError, Ledger, attempt, background,
     blobs::check_blobs,
     ledger::blocks_of,
-    turn::{TurnCheck, posting_rank, step},
+    turn::{TurnCheck, posting_rank},
 };
 
 /// Maximum number of batches beyond the last accepted one that this node signs for peers. Slashing
@@ -179,7 +179,7 @@ impl CheckpointService {
             let before = view.tip.filter(|tip| tip.index + 1 >= index);
             let idle =
                 before.map(|tip| view.now().saturating_sub(Duration::from_secs(tip.accepted_at)));
-            (step(self.takeover, &view), idle.unwrap_or_default())
+            (takeover_delay(self.takeover, &view), idle.unwrap_or_default())
         };
         // A member in jail has no turn.
         let rank = posting_rank(set, header, poster).unwrap_or(u32::MAX);

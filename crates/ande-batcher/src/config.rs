@@ -17,6 +17,9 @@ const BLOB_WIRE_BYTES: usize = 137_400;
 /// Bytes of a batch transaction without its data, with the signatures of the largest validator set.
 const ENVELOPE_BYTES: usize = 24_000;
 
+/// Maximum interval between two iterations of a loop when nothing changes.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
 /// Most transactions under way: half of what pools keep of one account.
 pub const MAX_IN_FLIGHT: usize = 8;
 
@@ -81,6 +84,13 @@ impl Default for BatcherConfig {
 }
 
 impl BatcherConfig {
+    /// The interval at which a validator checks whether its turn has come. It is shorter than the
+    /// takeover time that it measures.
+    #[must_use]
+    pub fn tick(&self) -> Duration {
+        POLL_INTERVAL.min(self.takeover.max(Duration::from_millis(50)) / 2)
+    }
+
     /// The rules that decide where batches end.
     #[must_use]
     pub fn cut_rules(&self) -> crate::CutRules {

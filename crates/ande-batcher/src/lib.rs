@@ -33,13 +33,6 @@
 //! * If L1 accepts a batch that contradicts this node's chain, the node stops with
 //!   [`BatcherError::Diverged`].
 //!
-//! # Keeper
-//!
-//! Posting validators also take turns to send the contracts' permissionless maintenance calls. They
-//! report equivocation, freeze validator sets, settle downtime, and have withdrawal roots attested
-//! and recorded. Only the calls that keep a validator's own seat come from its voting key. A separate
-//! posting key pays for those too.
-//!
 //! # Fee reports
 //!
 //! On a chain with fees, [`ReportReader`] computes from final L1 blocks what posting costs and what
@@ -65,18 +58,16 @@ mod cut;
 mod da_cost;
 mod data_layer;
 mod derivation;
-mod equivocation;
 mod error;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
-mod keeper;
 mod ledger;
 mod paid;
 mod poster;
 mod prepare;
 mod recut;
-mod refund_tag;
 mod report;
+mod seen_checkpoints;
 mod steps;
 mod submission;
 mod submit;

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use alloy_primitives::Address;
 use ande_clock::now_ms;
-use ande_l1::{BlobBundle, L1View, TxTurn};
+use ande_l1::{BlobBundle, L1View, RetryPause, TakeoverTimer, TxTurn, takeover_delay};
 use ande_primitives::BatchHeader;
 use ande_store::{BatchRow, BatchSummary, Store};
 use ande_telemetry::Metrics;
@@ -17,7 +17,7 @@ use crate::{
     prepare::Preparer,
     steps::{Role, Step, steps},
     submit::{Posted, Submitter},
-    turn::{Pause, TakenOver, Waiting, posting_rank, step},
+    turn::{TakenOver, posting_rank},
 };
 
 /// Delay before queueing a batch is retried after a failure.
@@ -33,9 +33,9 @@ pub(crate) struct Poster {
     pub(crate) takeover: Duration,
     pub(crate) view: watch::Receiver<L1View>,
     pub(crate) metrics: Metrics,
-    pub(crate) waiting: Waiting,
+    pub(crate) waiting: TakeoverTimer,
     pub(crate) taken_over: Option<TakenOver>,
-    pub(crate) pause: Pause,
+    pub(crate) pause: RetryPause,
     /// Batches that were sent behind others.
     pub(crate) queued: BTreeSet<u64>,
 }
@@ -58,11 +58,11 @@ impl Poster {
             // Restart the takeover timer, so that the scheduled poster goes first when the DA layer
             // is back.
             if matches!(error, BatcherError::Layer { .. }) {
-                self.waiting.again();
+                self.waiting.restart();
                 self.taken_over = None;
             }
         }
-        self.pause.after(posted, "posting failed, trying again")
+        self.pause.record(posted, BatcherError::is_fatal, "posting failed, trying again")
     }
 
     /// Posts the batch after the accepted tip if it is stored and this node's turn.
@@ -88,7 +88,7 @@ impl Poster {
             return Ok(false);
         };
         let transactions = self.preparer.config.transactions(da.size as usize);
-        let step = step(self.takeover, &view).saturating_mul(transactions);
+        let step = takeover_delay(self.takeover, &view).saturating_mul(transactions);
         let age = Duration::from_millis(now_ms().saturating_sub(created_at_ms));
         let is_left = |last: TakenOver| {
             last.is_followed_by((index, header.term), age, step.saturating_mul(rank))

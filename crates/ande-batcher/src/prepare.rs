@@ -17,7 +17,7 @@ use crate::{
     certify::{Certified, Collector},
     da_cost::DaCost,
     data_layer::Puts,
-    equivocation::EquivocationDetector,
+    seen_checkpoints::SeenCheckpoints,
     turn::posting_rank,
 };
 
@@ -33,7 +33,7 @@ pub(crate) struct Preparer {
     pub(crate) peers: PeerClient,
     pub(crate) transactions: TxManager,
     pub(crate) view: watch::Receiver<L1View>,
-    pub(crate) equivocations: EquivocationDetector,
+    pub(crate) seen_checkpoints: SeenCheckpoints,
     pub(crate) bundles: Mutex<BlobBundles>,
     pub(crate) layer: Option<Arc<dyn DataLayer>>,
     pub(crate) puts: Mutex<Puts>,
@@ -166,7 +166,7 @@ impl Preparer {
             peers: &self.peers,
             view,
             set,
-            equivocations: &self.equivocations,
+            seen_checkpoints: &self.seen_checkpoints,
         };
         let content = row.header.content_hash();
         match collector.collect(&row, bundle.map(proofs).unwrap_or_default()).await? {

@@ -1,5 +1,6 @@
-//! Records the checkpoint signatures that this node sees, to detect a validator that signs two
-//! contents for one batch number and parent.
+//! Stores the checkpoint signatures that this node sees while it certifies and tracks batches.
+//!
+//! The store keeps two conflicting signatures of one validator as evidence, which `ande-keeper` reports.
 
 use alloy_primitives::Address;
 use ande_consensus_api::SignedCheckpoint;
@@ -10,15 +11,15 @@ use tracing::warn;
 
 use crate::BatcherError;
 
-/// Detects validators that signed two conflicting checkpoints.
+/// Stores checkpoint signatures, and logs those that conflict.
 #[derive(Clone, Debug)]
-pub(crate) struct EquivocationDetector {
+pub(crate) struct SeenCheckpoints {
     pub(crate) store: Store,
     pub(crate) domain: Domain,
     pub(crate) metrics: Metrics,
 }
 
-impl EquivocationDetector {
+impl SeenCheckpoints {
     /// Records verified signatures of one checkpoint.
     pub(crate) async fn saw(
         &self,

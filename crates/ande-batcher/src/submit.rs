@@ -8,7 +8,9 @@ use ande_contracts::{
     da_pointer_to_sol, quorum_certificate_to_sol,
 };
 use ande_failpoint::failpoint;
-use ande_l1::{L1Error, L1View, Queued, TxError, TxManager, TxRequest, TxStatus, TxTurn};
+use ande_l1::{
+    L1Error, L1View, Queued, RefundTag, TxError, TxManager, TxRequest, TxStatus, TxTurn,
+};
 use ande_primitives::DaKind;
 use ande_store::{BatchRow, BatchState};
 use ande_telemetry::{DaLabels, Metrics};
@@ -17,7 +19,6 @@ use tracing::{debug, info};
 
 use crate::{
     BatcherError, Ledger,
-    refund_tag::RefundTag,
     steps::{Role, Step},
 };
 

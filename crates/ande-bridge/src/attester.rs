@@ -8,25 +8,20 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy::{eips::BlockId, sol_types::SolCall};
 use alloy_primitives::{Address, B256};
-use ande_config::AttesterConfig;
 use ande_contracts::{AndeBridge, AndeGate};
-use ande_execution::{EvmReader, Payload};
-use ande_l1::{
-    ATTESTER_ALARM, Attestation, BridgeView, L1Client, L1View, RootClaim, RootRecord,
-    newest_settled_batch,
-};
-use ande_primitives::{BatchHeader, Block, Era, Height, ValidatorKey, with_causes};
+use ande_execution::Payload;
+use ande_l1::{Attestation, BridgeView, L1Client, RootClaim, RootRecord, newest_settled_batch};
+use ande_primitives::{BatchHeader, Block, Height, ValidatorKey, with_causes};
 use ande_rpc::{AttestationSource, Unattested};
-use ande_store::{BatchState, Store};
-use ande_sync::AttesterHistory;
-use ande_telemetry::Metrics;
+use ande_store::BatchState;
 use futures::future::BoxFuture;
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::{Node, chain::ChainServices, fraud_alarm::FraudAlarm};
-use crate::error::NodeError;
+use crate::{
+    attester_client::ATTESTER_ALARM, attester_history::AttesterHistory, parts::BridgeParts,
+};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of recent settled batches that the attester signs. It caches all these signatures, so
@@ -38,42 +33,18 @@ const MAX_ARRIVAL_TIME: u64 = 7 * 86_400;
 
 type Outcome<T> = Result<T, Unattested>;
 
-/// Ensures that an attester's stored blocks were all validated by an attester, or are trusted by
-/// the operator. Any other node notes that its further blocks are not validated in that way.
-///
-/// # Errors
-/// The stored blocks are not trusted.
-pub(super) async fn check_history(
-    attester: Option<&AttesterConfig>,
-    store: &Store,
-) -> Result<(), NodeError> {
-    let history = AttesterHistory(store);
-    if let Some(attester) = attester
-        && !history.is_validated().await?
-        && let Some(tip) = store.tip().await?
-        && attester.trusted_block != Some(tip.block.header.execution_hash)
-    {
-        let (height, hash) = (tip.block.height(), tip.block.header.execution_hash);
-        return Err(NodeError::UntrustedHistory { height, hash });
-    }
-    Ok(history.set_validated(attester.is_some()).await?)
-}
-
-pub(super) struct Attester {
+/// Audits the chain and serves `ande_getAttestation`.
+#[derive(Debug)]
+pub struct Attester {
+    node: BridgeParts,
     key: ValidatorKey,
-    store: Store,
-    era: Era,
-    evm: EvmReader,
     client: L1Client,
-    l1: watch::Receiver<L1View>,
-    alarm: FraudAlarm,
     forced_fault: watch::Receiver<Option<String>>,
-    metrics: Metrics,
     /// The lock also limits the work of all requests to one signature at a time.
     progress: Mutex<Progress>,
 }
 
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Progress {
     /// The gate's `arrivedHash` when it was last found equal to the bridge's `sentHash`.
     deposits: B256,
@@ -87,29 +58,19 @@ fn unavailable(error: impl std::error::Error) -> Unattested {
 }
 
 impl Attester {
-    /// Returns `None` for a node without an attester key.
-    pub(super) fn of(
-        node: &Node,
-        chain: &ChainServices,
+    /// Creates an attester. Through `forced_fault` the chain reports a block with wrong forced transactions.
+    #[must_use]
+    pub fn new(
+        node: BridgeParts,
+        key: ValidatorKey,
         client: &L1Client,
-        alarm: FraudAlarm,
-    ) -> Option<Arc<Self>> {
-        Some(Arc::new(Self {
-            key: node.keys.attester.clone()?,
-            store: node.store.clone(),
-            era: node.era,
-            evm: chain.execution.reader()?,
-            client: client.by_majority(),
-            l1: node.l1.clone(),
-            alarm,
-            forced_fault: chain.chain.forced_fault(),
-            metrics: node.metrics.clone(),
-            progress: Mutex::default(),
-        }))
+        forced_fault: watch::Receiver<Option<String>>,
+    ) -> Self {
+        Self { node, key, client: client.by_majority(), forced_fault, progress: Mutex::default() }
     }
 
     /// Audits the chain continuously, so that a forgery raises the alarm without a request.
-    pub(super) async fn run(self: Arc<Self>, stop: CancellationToken) {
+    pub async fn run(self: Arc<Self>, stop: CancellationToken) {
         let (mut was_member, mut reported) = (None, None);
         let work = async {
             loop {
@@ -128,20 +89,20 @@ impl Attester {
     }
 
     async fn audit(&self) -> Outcome<()> {
-        let newest = newest_settled_batch(&self.store).await.map_err(unavailable)?;
+        let newest = newest_settled_batch(&self.node.store).await.map_err(unavailable)?;
         self.attest(newest.unwrap_or(0)).await?;
-        let Some(bridge) = self.l1.borrow().bridge.as_ref().map(|it| it.address) else {
+        let Some(bridge) = self.node.l1.borrow().bridge.as_ref().map(|it| it.address) else {
             return Ok(());
         };
         let mut progress = self.progress.lock().await;
-        self.check_deposits(&mut progress, bridge, self.evm.head().number).await.map(drop)
+        self.check_deposits(&mut progress, bridge, self.node.evm.head().number).await.map(drop)
     }
 
     fn report_membership(&self, was_member: &mut Option<bool>) {
-        let (attester, l1) = (self.key.address(), self.l1.borrow());
+        let (attester, l1) = (self.key.address(), self.node.l1.borrow());
         let Some(bridge) = &l1.bridge else { return };
         let is_member = bridge.committee().is_some_and(|(_, it)| it.keys.contains(&attester));
-        self.metrics.attester_outside_committee.set_flag(!is_member);
+        self.node.metrics.attester_outside_committee.set_flag(!is_member);
         if was_member.replace(is_member) != Some(is_member) {
             match is_member {
                 true => info!(%attester, "this attester is in the bridge's committee"),
@@ -160,7 +121,7 @@ impl Attester {
             return Err(self.forged(&finding));
         }
         self.check_alarm()?;
-        let Some(bridge) = self.l1.borrow().bridge.clone() else { return Ok(None) };
+        let Some(bridge) = self.node.l1.borrow().bridge.clone() else { return Ok(None) };
         let Some(verifier) = bridge.guard.as_ref().map(|guard| guard.verifier) else {
             let reason = "the bridge has no verifier and needs no attestations";
             return Err(Unattested::Rejected(reason.into()));
@@ -168,9 +129,9 @@ impl Attester {
         if let Some(known) = progress.signed.get(&index).filter(|it| it.verifier == verifier) {
             return Ok(Some(*known));
         }
-        let newest = newest_settled_batch(&self.store).await.map_err(unavailable)?;
+        let newest = newest_settled_batch(&self.node.store).await.map_err(unavailable)?;
         let Some(newest) = newest.filter(|newest| index <= *newest) else { return Ok(None) };
-        let batch = self.store.batch_summary(index).await.map_err(unavailable)?;
+        let batch = self.node.store.batch_summary(index).await.map_err(unavailable)?;
         let Some(batch) = batch.filter(|it| {
             newest - index < SIGNED_BATCHES && it.header.start_height <= it.header.end_height
         }) else {
@@ -178,7 +139,7 @@ impl Attester {
                 "batch {index} is too old or has no blocks; request batch {newest}"
             )));
         };
-        let (header, head) = (batch.header, self.evm.head().number);
+        let (header, head) = (batch.header, self.node.evm.head().number);
         if batch.state != BatchState::Finalized
             || head < header.end_height.0
             || !self.check_deposits(&mut progress, bridge.address, head).await?
@@ -191,16 +152,19 @@ impl Attester {
             return Err(Unattested::Rejected(format!("the blocks of batch {index} are pruned")));
         };
         // The block is from an ended era, and is dropped once the node has restarted.
-        if last.header.era < self.store.era_of(header.end_height) {
+        if last.header.era < self.node.store.era_of(header.end_height) {
             return Ok(None);
         }
-        let claim = own_claim(&header, &last, self.store.escaped_up_to(header.end_height))
+        let claim = own_claim(&header, &last, self.node.store.escaped_up_to(header.end_height))
             .map_err(|finding| self.forged(&finding))?;
         let Some(claim) = claim else {
             let reason = format!("batch {index} has not executed all of an escape batch");
             return Err(Unattested::Rejected(reason));
         };
-        AttesterHistory(&self.store).note_signed(header.end_height).await.map_err(unavailable)?;
+        AttesterHistory(&self.node.store)
+            .note_signed(header.end_height)
+            .await
+            .map_err(unavailable)?;
         self.check_alarm()?;
         let digest = claim.digest(self.client.chain_id(), verifier);
         let signature = self.key.sign_digest(digest).map_err(unavailable)?;
@@ -211,15 +175,15 @@ impl Attester {
     }
 
     fn check_alarm(&self) -> Outcome<()> {
-        match self.alarm.first_finding() {
+        match self.node.alarm.first_finding() {
             Some(finding) => Err(Unattested::Rejected(format!("{ATTESTER_ALARM}: {finding}"))),
             None => Ok(()),
         }
     }
 
     fn forged(&self, finding: &str) -> Unattested {
-        if self.alarm.first_finding().is_none() {
-            self.alarm.raise(finding);
+        if self.node.alarm.first_finding().is_none() {
+            self.node.alarm.raise(finding);
         }
         Unattested::Rejected(format!("{ATTESTER_ALARM}: {finding}"))
     }
@@ -233,19 +197,19 @@ impl Attester {
         bridge: Address,
         head: u64,
     ) -> Outcome<bool> {
-        let arrived = self.ask(head, AndeGate::arrivedHashCall {}).await?;
+        let arrived = self.call_gate(head, AndeGate::arrivedHashCall {}).await?;
         if arrived == progress.deposits {
             return Ok(true);
         }
         // The reader stores its final L1 block before that block's queue entries. So every honest
         // message in these blocks was sent by then, and a lagging endpoint causes no false alarm.
         let consumed = self.block(Height(head)).await?.map(|it| it.header.forced_up_to);
-        let known = self.store.forced_end().await.map_err(unavailable)?.up_to;
-        let cursor = self.store.l1_cursor().await.map_err(unavailable)?;
+        let known = self.node.store.forced_end().await.map_err(unavailable)?.up_to;
+        let cursor = self.node.store.l1_cursor().await.map_err(unavailable)?;
         let Some(cursor) = cursor.filter(|_| consumed.is_some_and(|it| it <= known)) else {
             return Ok(false);
         };
-        let count = self.ask(head, AndeGate::arrivedCall {}).await?;
+        let count = self.call_gate(head, AndeGate::arrivedCall {}).await?;
         let (call, at) = (AndeBridge::sentHashCall { count }, BlockId::hash(cursor.hash));
         if self.client.call(bridge, &call, at).await.map_err(unavailable)? != arrived {
             return Err(self.forged(&format!(
@@ -260,10 +224,10 @@ impl Attester {
     /// Rejects requests while a message is overdue. If it never arrives, the bridge can be ended, and
     /// the depositor is paid back.
     async fn check_arrival(&self, bridge: Address, head: u64) -> Outcome<()> {
-        let arrived = self.ask(head, AndeGate::arrivedCall {}).await?;
-        let (call, now) = (AndeBridge::sentCall {}, self.l1.borrow().latest_time);
+        let arrived = self.call_gate(head, AndeGate::arrivedCall {}).await?;
+        let (call, now) = (AndeBridge::sentCall {}, self.node.l1.borrow().latest_time);
         let sent = self.client.call(bridge, &call, BlockId::latest()).await.map_err(unavailable)?;
-        let waited = AttesterHistory(&self.store).wait_for_messages(sent, arrived, now).await;
+        let waited = AttesterHistory(&self.node.store).wait_for_messages(sent, arrived, now).await;
         if waited.map_err(unavailable)? > MAX_ARRIVAL_TIME {
             return Err(Unattested::Rejected(format!(
                 "the bridge's message {arrived} has not arrived on the rollup within 7 days"
@@ -286,11 +250,11 @@ impl Attester {
         if progress.record == Some((height, root)) {
             return Ok(true);
         }
-        if head < height || self.era.0 < era {
+        if head < height || self.node.era.0 < era {
             return Ok(false);
         }
         let (call, at) = (AndeBridge::exitStateCall {}, BlockId::latest());
-        let own = self.ask(head, AndeGate::rootInCall { height }).await?;
+        let own = self.call_gate(head, AndeGate::rootInCall { height }).await?;
         let exit = self.client.call(bridge.address, &call, at).await.map_err(unavailable)?;
         let block = self.block(Height(exit.height)).await?;
         let executed = block.map(|it| Payload::of_block(&it).decode_header());
@@ -305,17 +269,15 @@ impl Attester {
     }
 
     async fn block(&self, height: Height) -> Outcome<Option<Block>> {
-        Ok(self.store.commit_at(height).await.map_err(unavailable)?.map(|commit| commit.block))
+        Ok(self.node.store.commit_at(height).await.map_err(unavailable)?.map(|commit| commit.block))
     }
 
-    async fn ask<C: SolCall<Return: Send> + Send + 'static>(
+    async fn call_gate<C: SolCall<Return: Send> + Send + 'static>(
         &self,
         at: u64,
         call: C,
     ) -> Outcome<C::Return> {
-        let evm = self.evm.clone();
-        let asked = tokio::task::spawn_blocking(move || evm.ask_gate(at, &call)).await;
-        asked.map_err(unavailable)?.map_err(unavailable)
+        self.node.call_gate(at, call).await.map_err(unavailable)?.map_err(unavailable)
     }
 }
 

@@ -11,64 +11,17 @@ use alloy::{
 };
 use ande_contracts::{AndeAttesters, AndeBridge};
 use ande_http_client::json_rpc::{self, CallError};
+use ande_l1::{
+    Attestation, AttesterCommittee, BridgeCapabilities, L1Client, L1Error, RootRecord, bounded,
+};
 use ande_primitives::Signature;
 use futures::{Stream, StreamExt as _, stream::FuturesUnordered};
-use serde::{Deserialize, Serialize};
 use url::Url;
-
-use crate::{BridgeCapabilities, L1Client, L1Error, RootClaim, RootRecord, endpoint::bounded};
 
 /// Timeout for one attester's response.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of a response. An attestation has about 600 bytes.
 const MAX_RESPONSE_BYTES: usize = 8 << 10;
-/// Maximum size of a committee, as in `AndeAttesters`.
-const MAX_ATTESTERS: usize = 32;
-
-/// The members of an `AndeAttesters` contract.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AttesterCommittee {
-    /// Addresses of the signing keys.
-    pub keys: Vec<Address>,
-    /// The JSON-RPC URL of each member.
-    pub endpoints: Vec<String>,
-    /// Number of signatures that a claim needs.
-    pub threshold: usize,
-}
-
-impl AttesterCommittee {
-    /// Returns `None` if `verifier` is another kind of contract.
-    pub(crate) async fn read(
-        l1: &L1Client,
-        verifier: Address,
-        at: BlockId,
-    ) -> Result<Option<Self>, L1Error> {
-        match l1.call(verifier, &AndeAttesters::committeeCall {}, at).await {
-            Ok(it) => Ok((it.keys.len() <= MAX_ATTESTERS).then(|| Self {
-                keys: it.keys,
-                endpoints: it.endpoints,
-                threshold: it.threshold.saturating_to(),
-            })),
-            Err(L1Error::Reverted(_) | L1Error::NoCode(_) | L1Error::WrongAnswer { .. }) => {
-                Ok(None)
-            }
-            Err(error) => Err(error),
-        }
-    }
-}
-
-/// The result of `ande_getAttestation`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Attestation {
-    /// The roots from the attester's own execution.
-    pub claim: RootClaim,
-    /// The contract for which the claim is signed.
-    pub verifier: Address,
-    /// Address of the attester's key.
-    pub attester: Address,
-    /// The signature of [`RootClaim::digest`].
-    pub signature: Signature,
-}
 
 /// Why an attester's signature is missing.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -85,7 +38,7 @@ pub enum NoSignature {
 }
 
 /// The beginning of the error message of an attester that has detected a forgery.
-pub const ATTESTER_ALARM: &str = "forgery detected";
+pub(crate) const ATTESTER_ALARM: &str = "forgery detected";
 
 /// Why no `attest` call can be made.
 #[derive(Debug, thiserror::Error)]
@@ -142,7 +95,7 @@ pub async fn collect_attestations(
 
 /// Requests signatures from the members of one committee.
 #[derive(Clone, Debug)]
-pub struct AttesterClient {
+pub(crate) struct AttesterClient {
     http: reqwest::Client,
     l1_chain_id: u64,
     verifier: Address,
@@ -154,7 +107,7 @@ impl AttesterClient {
     ///
     /// # Errors
     /// [`L1Error::NoClient`].
-    pub fn new(
+    pub(crate) fn new(
         l1_chain_id: u64,
         verifier: Address,
         committee: AttesterCommittee,
@@ -168,8 +121,7 @@ impl AttesterClient {
     }
 
     /// Whether this client was created for that verifier and committee.
-    #[must_use]
-    pub fn is_for(&self, verifier: Address, committee: &AttesterCommittee) -> bool {
+    pub(crate) fn is_for(&self, verifier: Address, committee: &AttesterCommittee) -> bool {
         (self.verifier, &self.committee) == (verifier, committee)
     }
 
@@ -177,7 +129,7 @@ impl AttesterClient {
     ///
     /// # Errors
     /// L1 cannot be read, or too few attesters sign.
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         &self,
         l1: &L1Client,
         batch: &RootRecord,
@@ -193,10 +145,10 @@ impl AttesterClient {
     ///
     /// # Errors
     /// [`AttestError::TooFew`].
-    pub async fn collect(&self, batch: &RootRecord) -> Result<Attest, AttestError> {
+    async fn collect(&self, batch: &RootRecord) -> Result<Attest, AttestError> {
         let AttesterCommittee { keys, threshold, .. } = &self.committee;
         let (mut signatures, mut missing) = (Vec::new(), Vec::new());
-        let mut responses = self.ask_all(batch);
+        let mut responses = self.request_all(batch);
         while keys.len() - missing.len() >= *threshold
             && let Some((attester, response)) = responses.next().await
         {
@@ -213,18 +165,18 @@ impl AttesterClient {
     }
 
     /// Requests all members concurrently, and yields each verified signature as it arrives.
-    pub fn ask_all<'a>(
+    pub(crate) fn request_all<'a>(
         &'a self,
         batch: &'a RootRecord,
     ) -> impl Stream<Item = (Address, Result<Signature, NoSignature>)> + Unpin + Send + 'a {
         let requests = FuturesUnordered::new();
         for (key, endpoint) in self.committee.keys.iter().zip(&self.committee.endpoints) {
-            requests.push(async move { (*key, self.ask(*key, endpoint, batch).await) });
+            requests.push(async move { (*key, self.request(*key, endpoint, batch).await) });
         }
         requests
     }
 
-    async fn ask(
+    async fn request(
         &self,
         key: Address,
         endpoint: &str,
@@ -256,3 +208,6 @@ impl AttesterClient {
 fn http_url(endpoint: &str) -> Option<Url> {
     Url::parse(endpoint).ok().filter(|url| matches!(url.scheme(), "http" | "https"))
 }
+
+#[cfg(test)]
+mod tests;

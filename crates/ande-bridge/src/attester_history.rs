@@ -1,6 +1,8 @@
 //! The facts that an attester keeps across restarts: whether it has validated every block, how
 //! far it has signed, and since when it has been waiting for a deposit.
 
+use alloy_primitives::B256;
+use ande_config::AttesterConfig;
 use ande_primitives::Height;
 use ande_store::{Store, StoreError};
 
@@ -11,28 +13,51 @@ const SIGNED: &str = "attester/signed";
 /// Metadata key of a number of bridge messages, and of the L1 time by which they had been sent.
 const AWAITED: &str = "attester/awaited";
 
+/// The stored blocks cannot be checked, or an attester must not use them.
+#[derive(Debug, thiserror::Error)]
+pub enum HistoryError {
+    /// The database failed.
+    #[error("the database cannot be used")]
+    Store(#[from] StoreError),
+    /// An attester's data directory has blocks that it has not validated as an attester.
+    #[error(
+        "this attester has not validated the stored blocks, which come from state sync, a snapshot, \
+         a restore or a run without attester.key: start with an empty data directory, or confirm \
+         with another attester that block {height} has this hash and set attester.trusted_block = \
+         \"{hash}\""
+    )]
+    Untrusted {
+        /// Height of the latest stored block.
+        height: Height,
+        /// Hash of its Ethereum header.
+        hash: B256,
+    },
+}
+
 /// An attester's entries in the metadata of a store.
 #[derive(Clone, Copy, Debug)]
 pub struct AttesterHistory<'a>(pub &'a Store);
 
 impl AttesterHistory<'_> {
-    /// Whether an attester has validated or trusted all stored blocks.
+    /// Ensures that an attester's stored blocks were all validated by an attester, or are trusted by
+    /// the operator. Any other node notes that its further blocks are not validated in that way.
     ///
     /// # Errors
-    /// The store fails.
-    pub async fn is_validated(self) -> Result<bool, StoreError> {
-        Ok(self.0.meta(VALIDATED).await?.is_some_and(|value| value == [1]))
-    }
-
-    /// Notes whether the blocks stored so far and from now on are validated.
-    ///
-    /// # Errors
-    /// The store fails.
-    pub async fn set_validated(self, is_validated: bool) -> Result<(), StoreError> {
-        if self.is_validated().await? == is_validated {
-            return Ok(());
+    /// The stored blocks are not trusted, or the store fails.
+    pub async fn check(self, attester: Option<&AttesterConfig>) -> Result<(), HistoryError> {
+        let is_validated = self.0.meta(VALIDATED).await?.is_some_and(|value| value == [1]);
+        if let Some(attester) = attester
+            && !is_validated
+            && let Some(tip) = self.0.tip().await?
+            && attester.trusted_block != Some(tip.block.header.execution_hash)
+        {
+            let (height, hash) = (tip.block.height(), tip.block.header.execution_hash);
+            return Err(HistoryError::Untrusted { height, hash });
         }
-        self.0.put_meta(VALIDATED, &[is_validated.into()]).await
+        if is_validated != attester.is_some() {
+            self.0.put_meta(VALIDATED, &[attester.is_some().into()]).await?;
+        }
+        Ok(())
     }
 
     /// The highest signed block, or 0. No new era can reorg that block out.
@@ -61,7 +86,7 @@ impl AttesterHistory<'_> {
     ///
     /// # Errors
     /// The store fails.
-    pub async fn wait_for_messages(
+    pub(crate) async fn wait_for_messages(
         self,
         sent: u64,
         arrived: u64,

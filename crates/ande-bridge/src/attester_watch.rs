@@ -4,7 +4,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use alloy_primitives::Address;
-use ande_l1::{AttesterClient, L1View, NoSignature, RootRecord};
+use ande_l1::{L1View, RootRecord};
 use ande_store::Store;
 use ande_telemetry::{AttesterLabels, Metrics};
 use futures::StreamExt as _;
@@ -12,13 +12,15 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use super::Node;
+use crate::attester_client::{AttesterClient, NoSignature};
 
 /// Bounds of the time between two rounds of requests, which is a quarter of the withdrawal delay.
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
-pub(super) struct AttesterWatch {
+/// Requests the newest settled batch from every attester, and publishes the results as metrics.
+#[derive(Debug)]
+pub struct AttesterWatch {
     l1_chain_id: u64,
     store: Store,
     l1: watch::Receiver<L1View>,
@@ -33,18 +35,19 @@ fn labels(attester: Address) -> AttesterLabels {
 }
 
 impl AttesterWatch {
-    pub(super) fn of(node: &Node) -> Self {
-        Self {
-            l1_chain_id: node.config.l1.chain_id,
-            store: node.store.clone(),
-            l1: node.l1.clone(),
-            metrics: node.metrics.clone(),
-            client: None,
-            members: HashMap::new(),
-        }
+    /// Creates the watcher, which sends no request until it runs.
+    #[must_use]
+    pub fn new(
+        l1_chain_id: u64,
+        store: Store,
+        l1: watch::Receiver<L1View>,
+        metrics: Metrics,
+    ) -> Self {
+        Self { l1_chain_id, store, l1, metrics, client: None, members: HashMap::new() }
     }
 
-    pub(super) async fn run(mut self, stop: CancellationToken) {
+    /// Runs until `stop`.
+    pub async fn run(mut self, stop: CancellationToken) {
         let work = async {
             loop {
                 // The attesters get one interval to see the batch settled.
@@ -84,7 +87,7 @@ impl AttesterWatch {
 
     async fn survey(&mut self, batch: &RootRecord) {
         let Some(client) = &self.client else { return };
-        let mut responses = client.ask_all(batch);
+        let mut responses = client.request_all(batch);
         while let Some((attester, response)) = responses.next().await {
             let missing = response.err();
             let disagrees = matches!(missing, Some(NoSignature::Disagrees(_)));

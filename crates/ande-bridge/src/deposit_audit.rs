@@ -4,22 +4,17 @@
 //! Both sides compute the same hash chain over the messages, so a single forged deposit makes the
 //! hashes differ permanently.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use alloy_primitives::{Address, B256, keccak256};
-use ande_config::{Genesis, NodeConfig};
 use ande_contracts::AndeGate;
-use ande_execution::{CallError, EvmReader, ExecutionError};
-use ande_l1::{Coordinators, FORCED_PAGE, L1Reader, read_forced};
+use ande_execution::EvmReader;
+use ande_l1::{Coordinators, FORCED_PAGE, L1Config, L1Reader, read_forced};
 use ande_primitives::{ForcedPosition, ForcedTransaction};
-use ande_sequencer::SenderCache;
 use ande_store::Store;
 use serde::Serialize;
 
-use crate::{error::SyncError, execution};
+use crate::error::BridgeError;
 
 /// Time after which the audit moves on to a newer L1 block, because endpoints keep the state of a
 /// block for only a few minutes.
@@ -29,33 +24,27 @@ const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Deposits {
     /// The number of messages.
-    pub count: u64,
+    pub(crate) count: u64,
     /// The gate's `arrivedHash` after these messages.
-    pub hash: B256,
+    pub(crate) hash: B256,
 }
 
 impl Deposits {
     /// Adds the bridge's messages among the next entries of the forced queue.
-    pub fn extend(&mut self, bridge: Address, entries: &[ForcedTransaction]) {
+    pub(crate) fn extend(&mut self, bridge: Address, entries: &[ForcedTransaction]) {
         for entry in entries.iter().filter(|entry| entry.sender == bridge) {
             self.hash = keccak256([self.hash, keccak256(&entry.raw)].concat());
             self.count += 1;
         }
     }
 
-    /// Reads from the gate contract which messages have arrived up to the last stored block. No
-    /// node may be using the data directory.
-    pub(crate) async fn arrived(config: &NodeConfig, store: &Store) -> Result<Self, SyncError> {
-        let (height, senders) = (store.latest().0, Arc::new(SenderCache::new()));
-        let execution =
-            execution::open(Genesis::read(config)?, None, config, store, senders).await?;
-        let ask = |evm: EvmReader| -> Result<_, CallError> {
-            let count = evm.ask_gate(height, &AndeGate::arrivedCall {})?;
-            Ok(Self { count, hash: evm.ask_gate(height, &AndeGate::arrivedHashCall {})? })
-        };
-        let asked = execution.reader().map_or(Ok(Self::default()), ask);
-        execution.close().await;
-        Ok(asked.map_err(|error| ExecutionError::State(error.to_string()))?)
+    /// Reads from the gate contract which messages have arrived up to a block.
+    ///
+    /// # Errors
+    /// The state cannot be read.
+    pub fn arrived(evm: &EvmReader, height: u64) -> Result<Self, BridgeError> {
+        let count = evm.ask_gate(height, &AndeGate::arrivedCall {})?;
+        Ok(Self { count, hash: evm.ask_gate(height, &AndeGate::arrivedHashCall {})? })
     }
 }
 
@@ -68,24 +57,26 @@ pub struct DepositCheck {
     pub agree: bool,
 }
 
-/// Compares the deposits that arrived on L2 with the forced queue on L1. Returns `None` for a chain
-/// without a bridge. No node may be using the data directory. `on_progress` receives the number of
-/// entries read and their total.
-pub(crate) async fn check_deposits(
-    config: &NodeConfig,
+/// Compares the deposits that `arrived` up to the last stored block with the forced queue on L1.
+/// `on_progress` receives the number of entries read and their total.
+///
+/// # Errors
+/// L1 or the database cannot be read.
+pub async fn audit_deposits(
+    config: &L1Config,
     reader: &L1Reader,
     store: &Store,
+    bridge: Address,
+    arrived: Deposits,
     mut on_progress: impl FnMut(u64, u64),
-) -> Result<Option<DepositCheck>, SyncError> {
-    let Some(bridge) = Genesis::read(config)?.bridge() else { return Ok(None) };
-    let arrived = Deposits::arrived(config, store).await?;
+) -> Result<DepositCheck, BridgeError> {
     let consumed = store.tip().await?.map_or(0, |last| last.block.header.forced_up_to);
     let client = reader.client().by_majority();
-    let mut coordinators = Coordinators::stored(store, config.l1.coordinator).await?;
+    let mut coordinators = Coordinators::stored(store, config.coordinator).await?;
     let (mut read, mut queued) = (ForcedPosition::default(), Deposits::default());
     while read.up_to < consumed {
         let block = reader.final_block().await?;
-        coordinators = coordinators.at(&client, config.l1.consensus, &block).await?;
+        coordinators = coordinators.at(&client, config.consensus, &block).await?;
         let page = read.up_to..consumed.min(read.up_to + FORCED_PAGE);
         let deadline = Instant::now() + PAGE_TIMEOUT;
         let page = read_forced(&client, &coordinators, page, read.acc, &block, deadline).await?;
@@ -94,5 +85,5 @@ pub(crate) async fn check_deposits(
         read.acc = page.last().map_or(read.acc, |entry| entry.acc);
         on_progress(read.up_to, consumed);
     }
-    Ok(Some(DepositCheck { queued: queued.count, agree: arrived.hash == queued.hash }))
+    Ok(DepositCheck { queued: queued.count, agree: arrived.hash == queued.hash })
 }

@@ -1,4 +1,5 @@
-//! Holds pruning back at the exit state.
+//! Holds pruning back at the exit state: the state after the block of the bridge's last ready record.
+//! If the bridge ends, holders prove their funds against that state.
 //!
 //! The exit state only moves forward, and every record that is not ready yet lies after it, so one
 //! height protects them all. That height is stored, because a node must protect it from its first
@@ -17,8 +18,7 @@ use ande_store::{Store, StoreError};
 use tokio::time::Instant;
 use tracing::warn;
 
-use super::messages::store_before;
-use crate::error::SyncError;
+use crate::{error::BridgeError, withdrawals::store_before};
 
 /// Key of the height from which states are kept. All messages of earlier blocks are stored.
 const KEPT_HEIGHT: &str = "exit_height";
@@ -54,9 +54,9 @@ impl ExitRetention {
     ///
     /// # Errors
     /// A database cannot be used. Nothing is released then.
-    pub(crate) async fn advance(&mut self, settled: Height) -> Result<Height, SyncError> {
+    pub async fn advance(&mut self, settled: Height) -> Result<Height, BridgeError> {
         self.read_if_due().await;
-        let mut kept = kept_height(&self.store, &self.evm, self.l1.is_some()).await?;
+        let mut kept = exit_height_to_keep(&self.store, &self.evm, self.l1.is_some()).await?;
         let below = self.exit.unwrap_or(kept.0).min(settled.0).min(self.evm.head().number);
         // A withdrawal can be claimed without an exit too, and its proof needs the message.
         if self.evm.bridge().is_some() {
@@ -75,7 +75,7 @@ impl ExitRetention {
     }
 
     /// Stores the messages of the blocks before `below`.
-    async fn store_messages(&self, below: u64) -> Result<(), SyncError> {
+    async fn store_messages(&self, below: u64) -> Result<(), BridgeError> {
         let first = stored_number(&self.store, NEXT_MESSAGE).await?.unwrap_or(0);
         let next = store_before(&self.store, &self.evm, first, below).await?;
         if next != first {
@@ -103,7 +103,10 @@ impl ExitRetention {
 
 /// Returns the stored height from which a node keeps its states for exits. A node that has never
 /// read the bridge keeps everything, unless its chain does not settle.
-pub(crate) async fn kept_height(
+///
+/// # Errors
+/// The database cannot be read.
+pub async fn exit_height_to_keep(
     store: &Store,
     evm: &EvmReader,
     settles: bool,

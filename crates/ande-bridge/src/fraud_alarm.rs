@@ -7,15 +7,15 @@
 use std::sync::{Arc, OnceLock};
 
 use ande_rpc::Draining;
-use ande_sync::FraudLog;
 use ande_telemetry::Metrics;
 use tokio_util::sync::CancellationToken;
 use tracing::{error, warn};
 
-use super::Node;
+use crate::fraud_log::FraudLog;
 
-#[derive(Clone)]
-pub(super) struct FraudAlarm {
+/// Reacts to the findings of all services of a node.
+#[derive(Clone, Debug)]
+pub struct FraudAlarm {
     metrics: Metrics,
     draining: Draining,
     /// Stops the consensus engine.
@@ -26,15 +26,21 @@ pub(super) struct FraudAlarm {
 
 impl FraudAlarm {
     /// Creates the alarm, and sounds it at once if the fraud log has findings from an earlier run.
-    pub(super) fn of(node: &Node, draining: Draining) -> Self {
-        let (metrics, freeze) = (node.metrics.clone(), node.freeze.clone());
-        let findings = FraudLog::of(&node.config.data_dir, node.era);
+    /// The alarm cancels `freeze`, which must stop the consensus engine.
+    #[must_use]
+    pub fn new(
+        findings: FraudLog,
+        draining: Draining,
+        freeze: CancellationToken,
+        metrics: Metrics,
+    ) -> Self {
         let alarm = Self { metrics, draining, freeze, findings, first: Arc::default() };
         alarm.findings.read().lines().for_each(|finding| alarm.sound(finding));
         alarm
     }
 
-    pub(super) fn raise(&self, finding: &str) {
+    /// Logs a finding durably and sounds the alarm, unless the log already has that finding.
+    pub fn raise(&self, finding: &str) {
         let finding = finding.replace('\n', " ");
         if self.findings.read().lines().any(|kept| kept == finding) {
             return;
@@ -46,12 +52,12 @@ impl FraudAlarm {
     }
 
     /// The finding that first sounded the alarm, if it has sounded.
-    pub(super) fn first_finding(&self) -> Option<&str> {
+    pub(crate) fn first_finding(&self) -> Option<&str> {
         self.first.get().map(String::as_str)
     }
 
     /// Whether the consensus engine was told to stop, by this alarm or by a shutdown.
-    pub(super) fn has_frozen(&self) -> bool {
+    pub(crate) fn has_frozen(&self) -> bool {
         self.freeze.is_cancelled()
     }
 

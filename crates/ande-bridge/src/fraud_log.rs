@@ -30,17 +30,18 @@ pub struct FraudLog {
 
 impl FraudLog {
     /// Returns the log of an era. No file exists until there is a finding.
-    pub fn of(data_dir: &Path, era: Era) -> Self {
+    pub fn new(data_dir: &Path, era: Era) -> Self {
         let of_era = data_dir.join(format!("forgeries-{}.txt", era.0));
         Self { of_era, held: data_dir.join(HELD_FILE) }
     }
 
     /// Returns a glob pattern that matches the files of the log.
-    pub fn files(&self) -> PathBuf {
+    pub(crate) fn files(&self) -> PathBuf {
         self.held.with_file_name("forgeries*.txt")
     }
 
-    pub(crate) fn exist(&self) -> bool {
+    /// Whether the log has a finding.
+    pub fn exists(&self) -> bool {
         self.held.exists() || self.of_era.exists()
     }
 
@@ -64,7 +65,10 @@ impl FraudLog {
     }
 
     /// [Pins](is_held) the node, and carries the findings of this era over to all later eras.
-    pub(crate) fn hold(&self) -> io::Result<()> {
+    ///
+    /// # Errors
+    /// The files cannot be written.
+    pub fn hold(&self) -> io::Result<()> {
         match (self.held.exists(), self.of_era.exists()) {
             (true, _) => Ok(()),
             (false, true) => {

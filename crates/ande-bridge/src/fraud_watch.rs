@@ -10,21 +10,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alloy::sol_types::SolCall;
 use alloy_primitives::{Address, B256};
 use ande_contracts::AndeGate;
-use ande_execution::EvmReader;
-use ande_failpoint::corrupts;
-use ande_l1::{BridgeView, L1View};
-use ande_primitives::{Era, Height};
-use ande_store::{ForcedStart, Store};
-use ande_sync::Deposits;
-use ande_telemetry::Metrics;
-use tokio::sync::watch;
+use ande_l1::BridgeView;
+use ande_primitives::Height;
+use ande_store::ForcedStart;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
 
-use super::{Node, fraud_alarm::FraudAlarm};
+use crate::{deposit_audit::Deposits, parts::BridgeParts};
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// Number of queue entries that are read at a time.
@@ -33,21 +27,18 @@ const PAGE: u64 = 256;
 type Result<T> = std::result::Result<T, Box<dyn Error + Send + Sync>>;
 
 /// A prefix of the forced queue.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 struct Queue {
     entries: u64,
     /// The bridge's messages among these entries.
     deposits: Deposits,
 }
 
-pub(super) struct BridgeWatch {
+/// Raises the fraud alarm at a forged deposit or withdrawal root, and publishes the bridge's metrics.
+#[derive(Debug)]
+pub struct FraudWatch {
+    node: BridgeParts,
     bridge: Address,
-    evm: EvmReader,
-    store: Store,
-    era: Era,
-    l1: watch::Receiver<L1View>,
-    metrics: Metrics,
-    alarm: FraudAlarm,
     /// The part of the queue that the blocks up to `checked` consumed.
     queue: Queue,
     /// Block up to which the deposits were compared.
@@ -64,23 +55,14 @@ fn forged_deposits(honest: u64, forged: u64) -> String {
     format!("forged deposits after block {honest}, up to {forged}")
 }
 
-impl BridgeWatch {
-    /// None for a chain without a bridge.
-    pub(super) fn of(
-        node: &Node,
-        evm: EvmReader,
-        alarm: FraudAlarm,
-        start: ForcedStart,
-    ) -> Option<Self> {
+impl FraudWatch {
+    /// Returns `None` for a chain without a bridge. `start` is the oldest stored position of the forced queue.
+    #[must_use]
+    pub fn new(node: BridgeParts, start: ForcedStart) -> Option<Self> {
         let deposits = Deposits { count: start.deposits, hash: start.arrived_hash };
         Some(Self {
-            bridge: evm.bridge()?.bridge,
-            evm,
-            store: node.store.clone(),
-            era: node.era,
-            l1: node.l1.clone(),
-            metrics: node.metrics.clone(),
-            alarm,
+            bridge: node.evm.bridge()?.bridge,
+            node,
             queue: Queue { entries: start.position.up_to, deposits },
             checked: 0,
             has_forged_deposit: false,
@@ -89,21 +71,22 @@ impl BridgeWatch {
         })
     }
 
-    pub(super) async fn run(mut self, stop: CancellationToken) {
+    /// Runs until `stop`.
+    pub async fn run(mut self, stop: CancellationToken) {
         while stop.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
             let (view, queued, now) = {
-                let l1 = self.l1.borrow();
+                let l1 = self.node.l1.borrow();
                 (l1.bridge.clone(), l1.queued, l1.latest_time)
             };
             // A shutdown also freezes the engine.
-            let is_alarmed = self.alarm.has_frozen() && !stop.is_cancelled();
-            if let Err(error) = self.look(view.as_ref(), queued, is_alarmed).await {
+            let is_alarmed = self.node.alarm.has_frozen() && !stop.is_cancelled();
+            if let Err(error) = self.compare(view.as_ref(), queued, is_alarmed).await {
                 warn!(%error, "cannot compare the bridge contract with the chain");
             }
             let Some(view) = view else { continue };
             let open =
                 view.records.iter().filter(|it| !self.compared.contains(&(it.height, it.root)));
-            self.metrics.bridge_unverified.set(open.count() as u64);
+            self.node.metrics.bridge_unverified.set(open.count() as u64);
             self.report_changes(view, now);
         }
     }
@@ -113,19 +96,19 @@ impl BridgeWatch {
         let is_open = !view.is_closed();
         let guard = view.guard.filter(|_| is_open).unwrap_or_default();
         let ends_in = if guard.ends_at == 0 { 0.0 } else { guard.ends_at as f64 - now as f64 };
-        self.metrics.bridge_ends_in.set(ends_in);
-        self.metrics.bridge_verifier_change.set(guard.verifier_changes_at);
-        self.metrics.bridge_successor.set(guard.moves_at);
+        self.node.metrics.bridge_ends_in.set(ends_in);
+        self.node.metrics.bridge_verifier_change.set(guard.verifier_changes_at);
+        self.node.metrics.bridge_successor.set(guard.moves_at);
     }
 
-    async fn look(
+    async fn compare(
         &mut self,
         view: Option<&BridgeView>,
         queued: u64,
         is_alarmed: bool,
     ) -> Result<()> {
-        let head = self.evm.head().number;
-        let known = self.store.forced_end().await?.up_to;
+        let head = self.node.evm.head().number;
+        let known = self.node.store.forced_end().await?.up_to;
         self.compare_deposits(self.last_within(known, head).await?).await?;
         // The check above needs only stored data. The checks below need L1.
         let Some(view) = view else { return Ok(()) };
@@ -136,19 +119,19 @@ impl BridgeWatch {
             let honest = self.last_within(queued, head).await?;
             if honest < head && honest == self.checked {
                 self.has_forged_deposit = true;
-                self.alarm.raise(&forged_deposits(honest, honest + 1));
+                self.node.alarm.raise(&forged_deposits(honest, honest + 1));
             }
         }
         let mut compared = HashSet::new();
         for record in
-            view.records.iter().filter(|it| it.height <= self.checked && it.era <= self.era.0)
+            view.records.iter().filter(|it| it.height <= self.checked && it.era <= self.node.era.0)
         {
             let (height, recorded) = (record.height, record.root);
             compared.insert((height, recorded));
             if !self.compared.contains(&(height, recorded)) {
-                let own = self.ask(head, AndeGate::rootInCall { height }).await?;
+                let own = self.node.call_gate(head, AndeGate::rootInCall { height }).await??;
                 if own != recorded {
-                    self.alarm.raise(&format!(
+                    self.node.alarm.raise(&format!(
                         "forged root {recorded} for block {height}, which has {own}"
                     ));
                 }
@@ -156,19 +139,22 @@ impl BridgeWatch {
         }
         self.compared = compared;
 
-        let is_recorded = self.ask(head, AndeGate::rootCall {}).await? == view.root();
+        let is_recorded = self.node.call_gate(head, AndeGate::rootCall {}).await?? == view.root();
         let waiting = self.waiting.filter(|(root, _)| *root == view.root());
         self.waiting = (!is_recorded).then(|| waiting.unwrap_or((view.root(), Instant::now())));
         let age = self.waiting.map_or(0.0, |(_, since)| since.elapsed().as_secs_f64());
-        self.metrics.bridge_unrecorded_age.set(age);
-        self.metrics.bridge_undelivered.set(self.ask(head, AndeGate::undeliveredCall {}).await?);
+        self.node.metrics.bridge_unrecorded_age.set(age);
+        self.node
+            .metrics
+            .bridge_undelivered
+            .set(self.node.call_gate(head, AndeGate::undeliveredCall {}).await??);
         Ok(())
     }
 
     /// Finds the last block up to `head` that has consumed at most `entries` queue entries.
     async fn last_within(&self, entries: u64, head: u64) -> Result<u64> {
         let is_beyond = async |height| -> Result<bool> {
-            let commit = self.store.commit_at(Height(height)).await?;
+            let commit = self.node.store.commit_at(Height(height)).await?;
             Ok(commit.is_some_and(|commit| commit.block.header.forced_up_to > entries))
         };
         if head == self.checked || !is_beyond(head).await? {
@@ -195,9 +181,9 @@ impl BridgeWatch {
             return Ok(());
         };
         if !is_honest && !std::mem::replace(&mut self.has_forged_deposit, true) {
-            self.alarm.raise(&self.first_forged(head).await);
+            self.node.alarm.raise(&self.first_forged(head).await);
         }
-        self.metrics.bridge_deposits.inc_by(queue.deposits.count - self.queue.deposits.count);
+        self.node.metrics.bridge_deposits.inc_by(queue.deposits.count - self.queue.deposits.count);
         (self.checked, self.queue) = (head, queue);
         Ok(())
     }
@@ -220,25 +206,18 @@ impl BridgeWatch {
     /// Advances `queue` to the entries that the block at `height` has consumed. Also returns
     /// whether exactly the deposits among them have arrived.
     async fn compare_at(&self, height: u64, mut queue: Queue) -> Result<Option<(Queue, bool)>> {
-        let Some(commit) = self.store.commit_at(Height(height)).await? else { return Ok(None) };
-        let arrived = self.ask(height, AndeGate::arrivedHashCall {}).await?;
+        let Some(commit) = self.node.store.commit_at(Height(height)).await? else {
+            return Ok(None);
+        };
+        let arrived = self.node.call_gate(height, AndeGate::arrivedHashCall {}).await??;
         let consumed = commit.block.header.forced_up_to;
         while queue.entries < consumed {
             let count = PAGE.min(consumed - queue.entries) as usize;
-            let page = self.store.forced(queue.entries, count).await?;
+            let page = self.node.store.forced(queue.entries, count).await?;
             let Some(last) = page.last() else { return Ok(None) };
             queue.entries = last.index + 1;
             queue.deposits.extend(self.bridge, &page);
         }
-        Ok(Some((queue, arrived == queue.deposits.hash || corrupts("forced-as-messages"))))
-    }
-
-    async fn ask<C: SolCall<Return: Send> + Send + 'static>(
-        &self,
-        at: u64,
-        call: C,
-    ) -> Result<C::Return> {
-        let evm = self.evm.clone();
-        Ok(tokio::task::spawn_blocking(move || evm.ask_gate(at, &call)).await??)
+        Ok(Some((queue, arrived == queue.deposits.hash)))
     }
 }

@@ -2,14 +2,29 @@
 
 use alloy_primitives::U256;
 use ande_contracts::AndeGate::{self, Message};
-use ande_execution::{CallError, EvmReader, ExecutionError, GATE, ReadError};
-use ande_l1::{find_withdrawal, store_withdrawal};
+use ande_execution::{CallError, EvmReader, GATE, ReadError};
+use ande_l1::{find_withdrawal, store_withdrawal, stored_withdrawal};
 use ande_store::Store;
 
-use crate::error::SyncError;
+use crate::error::BridgeError;
+
+/// Returns a message to L1, or `None` if the node has never had its receipt.
+///
+/// # Errors
+/// A database cannot be read.
+pub async fn read_withdrawal(
+    store: &Store,
+    evm: &EvmReader,
+    number: u64,
+) -> Result<Option<Message>, BridgeError> {
+    if let Some(message) = stored_withdrawal(store, number).await? {
+        return Ok(Some(message));
+    }
+    Ok(block_of(evm, number)?.map_or(Ok(None), |block| read(evm, block, number))?)
+}
 
 /// Returns the block that sent a message, or `None` if the message has not been sent.
-pub(super) fn block_of(evm: &EvmReader, number: u64) -> Result<Option<u64>, CallError> {
+fn block_of(evm: &EvmReader, number: u64) -> Result<Option<u64>, CallError> {
     let head = evm.head().number;
     if number >= evm.ask_gate(head, &AndeGate::sentCall {})? {
         return Ok(None);
@@ -18,7 +33,7 @@ pub(super) fn block_of(evm: &EvmReader, number: u64) -> Result<Option<u64>, Call
 }
 
 /// Returns a message of a block, or `None` if the node lacks that block's receipts.
-pub(super) fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Message>, CallError> {
+fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Message>, CallError> {
     let receipts = match evm.receipts(block) {
         Err(ReadError::NoRecord { .. }) => None,
         receipts => receipts?,
@@ -29,20 +44,20 @@ pub(super) fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Me
 
 /// Stores the messages from number `next` on that were sent before block `below`. Returns the
 /// number of the first message that was sent later.
-pub(super) async fn store_before(
+pub(crate) async fn store_before(
     store: &Store,
     evm: &EvmReader,
     mut next: u64,
     below: u64,
-) -> Result<u64, SyncError> {
+) -> Result<u64, BridgeError> {
     loop {
         let evm = evm.clone();
         let found = tokio::task::spawn_blocking(move || {
             let block = block_of(&evm, next)?.filter(|block| *block < below);
             block.map(|block| read(&evm, block, next)).transpose()
         });
-        let found = found.await.map_err(|_| SyncError::Task("reading a withdrawal"))?;
-        match found.map_err(|error| ExecutionError::State(error.to_string()))? {
+        let found = found.await.map_err(|_| BridgeError::Task("reading a withdrawal"))?;
+        match found? {
             None => return Ok(next),
             Some(Some(message)) => store_withdrawal(store, &message).await?,
             // The node began with state sync after this message.

@@ -1,4 +1,6 @@
-//! Reports evidence of equivocation to the contract.
+//! Slashing: reports double votes and conflicting checkpoints to the consensus contract.
+//!
+//! The consensus engine and the batcher put this evidence of equivocation into the store.
 
 use alloy::{
     primitives::{Address, Bytes, U256},
@@ -6,21 +8,29 @@ use alloy::{
 };
 use ande_consensus_api::{CheckpointEvidence, Evidence};
 use ande_contracts::{AndeConsensus, ContractError, checkpoint_to_sol, vote_to_sol};
-use ande_l1::{L1View, TxError};
-use ande_primitives::{Epoch, Era, Signature};
+use ande_l1::{
+    CallOutcome, L1View, MaintenanceError, MaintenanceSender, TakeoverTimer, TxError, keeper_rank,
+};
+use ande_primitives::{Committee, Epoch, Era, Signature};
+use ande_telemetry::Metrics;
 use tracing::{error, info, warn};
 
-use super::{Keeper, Sent, Turns};
-use crate::{
-    BatcherError,
-    turn::{Waiting, accuser_rank, step},
-};
+#[derive(Default)]
+pub(crate) struct EvidenceReporter {
+    votes: TakeoverTimer,
+    checkpoints: TakeoverTimer,
+}
 
-impl Keeper {
+impl EvidenceReporter {
     /// Reports the oldest pair of conflicting votes that the contract has not processed.
-    pub(super) async fn report_votes(&mut self, view: &L1View) -> Result<bool, BatcherError> {
+    pub(crate) async fn report_votes(
+        &mut self,
+        sender: &MaintenanceSender,
+        view: &L1View,
+        metrics: &Metrics,
+    ) -> Result<bool, MaintenanceError> {
         let Some(config) = view.config else { return Ok(false) };
-        let Some(evidence) = self.store.unreported_evidence(1).await?.pop() else {
+        let Some(evidence) = sender.store.unreported_evidence(1).await?.pop() else {
             return Ok(false);
         };
         let vote = &evidence.first.vote;
@@ -33,17 +43,22 @@ impl Keeper {
             purpose: format!("evidence:{signer}:{}:{}:{kind}", vote.height, vote.round),
         };
         let input = |offender| vote_call(config.l2_chain_id, &evidence, offender);
-        if !self.accuse(view, &accusation, |turns| &mut turns.reporting, input).await? {
+        if !Self::accuse(sender, view, metrics, &accusation, &mut self.votes, input).await? {
             return Ok(false);
         }
-        self.store.mark_reported(&evidence).await?;
+        sender.store.mark_reported(&evidence).await?;
         Ok(true)
     }
 
     /// Reports the oldest pair of conflicting checkpoints that the contract has not processed.
-    pub(super) async fn report_checkpoints(&mut self, view: &L1View) -> Result<bool, BatcherError> {
+    pub(crate) async fn report_checkpoints(
+        &mut self,
+        sender: &MaintenanceSender,
+        view: &L1View,
+        metrics: &Metrics,
+    ) -> Result<bool, MaintenanceError> {
         let Some(config) = view.config else { return Ok(false) };
-        let Some(evidence) = self.store.unreported_checkpoints(1).await?.pop() else {
+        let Some(evidence) = sender.store.unreported_checkpoints(1).await?.pop() else {
             return Ok(false);
         };
         let checkpoint = &evidence.first.checkpoint;
@@ -56,39 +71,40 @@ impl Keeper {
             purpose: format!("checkpoints:{signer}:{}:{batch}", checkpoint.era),
         };
         let input = |offender| checkpoint_call(config.l2_chain_id, &evidence, offender);
-        if !self.accuse(view, &accusation, |turns| &mut turns.accusing, input).await? {
+        if !Self::accuse(sender, view, metrics, &accusation, &mut self.checkpoints, input).await? {
             return Ok(false);
         }
-        self.store.mark_checkpoints_reported(&evidence).await?;
+        sender.store.mark_checkpoints_reported(&evidence).await?;
         Ok(true)
     }
 
     /// Reports evidence when it is this node's turn. Returns whether the evidence needs no further
     /// report.
     async fn accuse(
-        &mut self,
+        sender: &MaintenanceSender,
         view: &L1View,
+        metrics: &Metrics,
         accusation: &Accusation,
-        waiting: impl Fn(&mut Turns) -> &mut Waiting + Send,
+        timer: &mut TakeoverTimer,
         input: impl Fn(usize) -> Vec<u8> + Send,
-    ) -> Result<bool, BatcherError> {
+    ) -> Result<bool, MaintenanceError> {
         let Accusation { signer, era, epoch, task, purpose } = accusation;
-        let set = self.store.set_in(*era, *epoch).await?;
-        let set = set.ok_or(BatcherError::MissingSet(*epoch))?;
+        let set = sender.store.set_in(*era, *epoch).await?;
+        let set = set.ok_or(MaintenanceError::MissingSet(*epoch))?;
         let Some(offender) = set.committee.index_of(*signer) else {
             error!(%signer, epoch = epoch.0, "discarding evidence against a signer outside the validator set");
             return Ok(true);
         };
-        let rank = accuser_rank(&set.committee, *task, self.own, *signer);
-        if !waiting(&mut self.turns).is_over(*task, rank, step(self.takeover, view)) {
+        let rank = accuser_rank(&set.committee, *task, sender.validator, *signer);
+        if !timer.is_over(*task, rank, sender.takeover_delay(view)) {
             return Ok(false);
         }
-        match self.send(purpose, input(offender).into()).await? {
-            Sent::Done => {
+        match sender.send(purpose, input(offender).into()).await? {
+            CallOutcome::Succeeded => {
                 warn!(%signer, purpose, "equivocation reported to the contract, the validator is slashed");
-                self.metrics.evidence_reported.inc();
+                metrics.evidence_reported.inc();
             }
-            Sent::Refused(reverted) => match reverted.error.as_deref() {
+            CallOutcome::Rejected(reverted) => match reverted.error.as_deref() {
                 Some(ContractError::AlreadyTombstoned(_)) => {
                     info!(%signer, "the equivocating validator is already slashed");
                 }
@@ -108,6 +124,19 @@ impl Keeper {
         }
         Ok(true)
     }
+}
+
+/// Returns the position of `signer` among the validators that may report `offender`. Nobody waits for
+/// the offender, and a signer outside the validator set comes last.
+pub(crate) fn accuser_rank(
+    committee: &Committee,
+    task: u64,
+    signer: Address,
+    offender: Address,
+) -> u32 {
+    let rank_of = |signer| keeper_rank(committee, task, signer);
+    let rank = rank_of(signer).unwrap_or(committee.size() as u32);
+    rank - u32::from(rank_of(offender).is_some_and(|offenders| offenders < rank))
 }
 
 /// The subject of evidence, independent of its message type.
@@ -145,4 +174,20 @@ fn checkpoint_call(l2_chain_id: u64, evidence: &CheckpointEvidence, offender: us
 
 fn bytes_of(signature: &Signature) -> Bytes {
     Bytes::copy_from_slice(signature.as_bytes())
+}
+
+#[cfg(test)]
+mod tests {
+    use ande_primitives::Member;
+
+    use super::*;
+
+    #[test]
+    fn accusers_follow_each_other_without_the_offender_and_outsiders_come_last() {
+        let signer = Address::repeat_byte;
+        let members = (1..=4).map(|id| Member { signer: signer(id), weight: 1, id: id.into() });
+        let committee = Committee::new(members.collect()).unwrap();
+        let ranks = [2, 4, 1, 9].map(|own| accuser_rank(&committee, 1, signer(own), signer(3)));
+        assert_eq!(ranks, [0, 1, 2, 3]);
+    }
 }

@@ -1,93 +1,38 @@
-//! Follows the fork contract, which schedules hard forks, and signals to it when this validator is
-//! ready.
+//! Signals to the fork contract that this validator is ready for the announced hard fork.
 
-use std::time::Duration;
+use std::sync::Arc;
 
 use ande_execution::EvmReader;
-use ande_forks::date;
-use ande_l1::{ForkContract, L1Reader, L1View, TxError, TxManager};
+use ande_l1::{ForkContract, TxError};
 use ande_primitives::{Domain, with_causes};
-use ande_store::Store;
+use ande_signing::StatementSigner;
 use ande_sync::Forks;
 use tokio::sync::watch;
 use tracing::{info, warn};
 
-use super::{Node, chain::ChainServices, services::Services, voting_key::VotingKey};
-use crate::error::NodeError;
+use crate::parts::ValidatorParts;
 
-/// Starts the reader and the signaller, if the genesis names a fork contract. They are separate
-/// tasks, so that reading never waits for a transaction.
-///
-/// # Errors
-/// The L1 endpoints are invalid.
-pub(super) fn start(
-    node: &Node,
-    chain: &ChainServices,
-    transactions: TxManager,
-    services: &mut Services,
-) -> Result<(), NodeError> {
-    let (Some(contract), Some(evm)) = (chain.execution.forks.contract, chain.execution.reader())
-    else {
-        return Ok(());
-    };
-    let Node { config, store, l1, stop, .. } = node;
-    let (reader, forks) = (L1Reader::connect(config.l1.clone())?, chain.forks.clone());
-    let pause = config.l1.idle_interval;
-    let following = follow(reader, l1.clone(), pause, store.clone(), evm.clone(), forks);
-    let following = stop.clone().run_until_cancelled_owned(following);
-    services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
-    if let Some(key) = node.signer.clone() {
-        let beside_client = config.execution_client.is_some().then_some(evm);
-        let signaller =
-            Signaller { contract, transactions, key, domain: config.domain(), beside_client };
-        let signalling = signaller.run(chain.forks.subscribe());
-        let signalling = stop.clone().run_until_cancelled_owned(signalling);
-        services.spawn_steady("fork signal", async { signalling.await.unwrap_or(()) });
-    }
-    Ok(())
-}
-
-async fn follow(
-    reader: L1Reader,
-    l1: watch::Receiver<L1View>,
-    pause: Duration,
-    store: Store,
-    evm: EvmReader,
-    published: watch::Sender<Forks>,
-) -> Result<(), NodeError> {
-    let mut forks = published.borrow().clone();
-    loop {
-        tokio::time::sleep(pause).await;
-        let known = forks.read.locked_in.len();
-        let is_newer = l1.borrow().final_block > forks.read.block;
-        if !is_newer || !forks.read_again(&reader).await {
-            continue;
-        }
-        // The schedule must be on disk before a signal is sent, and in the EVM before the
-        // announcement stops holding back votes.
-        forks.store(&store).await?;
-        evm.set_forks(forks.schedule());
-        published.send_replace(forks.clone());
-        for (fork, time) in forks.read.locked_in.iter().skip(known) {
-            info!(fork, time = date(*time), "a fork is locked in; execution clients need its time");
-        }
-    }
-}
-
-struct Signaller {
-    contract: ForkContract,
-    transactions: TxManager,
-    key: VotingKey,
-    domain: Domain,
+/// Signals readiness for a fork, and locks the fork in when enough validators are ready.
+#[derive(Debug)]
+pub struct ForkSignaller {
+    /// The validator's node.
+    pub node: ValidatorParts,
+    /// The fork contract.
+    pub contract: ForkContract,
+    /// Signs the signal with the voting key.
+    pub statements: Arc<dyn StatementSigner>,
+    /// The signing domain of the chain.
+    pub domain: Domain,
     /// Present if an external execution client must support the fork too.
-    beside_client: Option<EvmReader>,
+    pub beside_client: Option<EvmReader>,
 }
 
-impl Signaller {
-    async fn run(self, mut forks: watch::Receiver<Forks>) {
+impl ForkSignaller {
+    /// Acts on every change of the schedule, until its sender is dropped.
+    pub async fn run(self, mut forks: watch::Receiver<Forks>) {
         while forks.changed().await.is_ok() {
             let now = forks.borrow_and_update().clone();
-            if self.key.consensus.is_active()
+            if self.node.key.is_active()
                 && let Err(error) = self.step(&now).await
             {
                 warn!(
@@ -117,16 +62,16 @@ impl Signaller {
             );
             return Ok(());
         }
-        let key = &self.key.statements;
+        let key = &self.statements;
         if !announced.signalled.contains(&key.validator()) {
             let signed = key.sign(&self.domain, self.contract.readiness(announced)).await;
             if let Ok(signature) =
                 signed.inspect_err(|error| warn!(%error, "cannot sign the fork signal"))
-                && self.contract.signal(&self.transactions, block, &signature).await?
+                && self.contract.signal(&self.node.transactions, block, &signature).await?
             {
                 info!(fork, "told the contract that this validator is ready");
             }
         }
-        self.contract.lock_in(&self.transactions, block).await.map(drop)
+        self.contract.lock_in(&self.node.transactions, block).await.map(drop)
     }
 }

@@ -6,14 +6,14 @@ use std::time::{Duration, Instant};
 
 use alloy::{eips::BlockId, primitives::Address};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
-use ande_l1::{L1Error, L1View, recovery_end};
+use ande_l1::{L1Error, L1View, MaintenanceSender, recovery_end};
 use ande_primitives::Era;
 use tracing::warn;
 
-use super::{CHECK_INTERVAL, Keeper};
-
+/// Interval between checks during a stall.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 /// Seconds of L1 time without a batch before the keeper reports a stall.
-const STANDSTILL: u64 = 3_600;
+const STALL_TIME: u64 = 3_600;
 /// Seconds that a relaunch may take to become final and get its first batch.
 const UNTIL_FIRST_BATCH: u64 = 3_600;
 /// Interval between checks of whether a halt is possible although batches are being accepted.
@@ -23,27 +23,35 @@ const HALT: &str = "declareHalt()";
 
 /// A call that somebody should make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Advice {
+struct Advice {
     contract: Address,
     function: &'static str,
     /// The L1 time before which the contract rejects the call, if that time may be in the future.
     not_before: Option<u64>,
 }
 
-impl Keeper {
+#[derive(Default)]
+pub(crate) struct HaltAdvice {
+    checked_at: Option<Instant>,
+    /// The advice that was logged last, with its era and batch.
+    advised: Option<(Era, u64, Advice)>,
+}
+
+impl HaltAdvice {
     /// Logs the command for the next step, once.
-    pub(super) async fn advise(&mut self, view: &L1View) {
+    pub(crate) async fn advise(&mut self, sender: &MaintenanceSender, view: &L1View) {
         let Some(tip) = view.tip else { return };
         let silence = view.latest_time.saturating_sub(tip.accepted_at);
-        let still = silence >= STANDSTILL || !view.launched;
-        let every = if still { CHECK_INTERVAL } else { HALT_CHECK_INTERVAL };
-        let looked = self.turns.standstill.is_some_and(|at| at.elapsed() < every);
+        let is_stalled = silence >= STALL_TIME || !view.launched;
+        let every = if is_stalled { CHECK_INTERVAL } else { HALT_CHECK_INTERVAL };
+        let was_checked = self.checked_at.is_some_and(|at| at.elapsed() < every);
         let never_launched = !view.launched && view.era == Era(0);
-        if looked || never_launched {
+        if was_checked || never_launched {
             return;
         }
-        self.turns.standstill = Some(Instant::now());
-        let advice = if still { self.way_out(view).await } else { self.halt().await };
+        self.checked_at = Some(Instant::now());
+        let advice =
+            if is_stalled { Self::remedy(sender, view).await } else { Self::halt(sender).await };
         let Ok(advice) = advice else { return };
         let is_early = view.config.is_some_and(|config| silence < config.halt_timeout.as_secs());
         let why = if advice.function == HALT && is_early {
@@ -52,7 +60,7 @@ impl Keeper {
             "the contract has stopped receiving batches"
         };
         let said = Some((view.era, tip.index, advice));
-        if std::mem::replace(&mut self.turns.advised, said) != said {
+        if std::mem::replace(&mut self.advised, said) != said {
             let Advice { contract, function, not_before } = advice;
             warn!(
                 batch = tip.index,
@@ -68,8 +76,8 @@ impl Keeper {
     /// Chooses the call that ends a stall. An escape reorgs out blocks, so it is advised only if no
     /// recovery (rule R195) lets the validators post the batches that omit a forced transaction
     /// that is a day overdue. It then comes first, because a relaunch would not help.
-    async fn way_out(&self, view: &L1View) -> Result<Advice, L1Error> {
-        let (client, at) = (self.transactions.client(), BlockId::latest());
+    async fn remedy(sender: &MaintenanceSender, view: &L1View) -> Result<Advice, L1Error> {
+        let (client, at) = (sender.transactions.client(), BlockId::latest());
         let coordinator = view.coordinators.present();
         let queue = client.call(coordinator, &Coordinator::forcedStateCall {}, at).await?;
         let delay = client.call(coordinator, &Coordinator::escapeDelayCall {}, at).await?;
@@ -83,16 +91,16 @@ impl Keeper {
             return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });
         }
         if view.launched {
-            return self.halt().await;
+            return Self::halt(sender).await;
         }
-        client.call(self.consensus, &AndeConsensus::relaunchCall {}, at).await?;
-        Ok(Advice { contract: self.consensus, function: "relaunch()", not_before: None })
+        client.call(sender.consensus, &AndeConsensus::relaunchCall {}, at).await?;
+        Ok(Advice { contract: sender.consensus, function: "relaunch()", not_before: None })
     }
 
     /// Returns the advice to halt, or an error if the contract would reject a halt.
-    async fn halt(&self) -> Result<Advice, L1Error> {
+    async fn halt(sender: &MaintenanceSender) -> Result<Advice, L1Error> {
         let call = AndeConsensus::declareHaltCall {};
-        self.transactions.client().call(self.consensus, &call, BlockId::latest()).await?;
-        Ok(Advice { contract: self.consensus, function: HALT, not_before: None })
+        sender.transactions.client().call(sender.consensus, &call, BlockId::latest()).await?;
+        Ok(Advice { contract: sender.consensus, function: HALT, not_before: None })
     }
 }

@@ -1,133 +1,84 @@
-//! Maintains seats in the next validator sets: confirms this validator's presence, and removes
-//! absent validators.
+//! Unjails this validator, and removes the validators that stay in jail too long.
+//!
+//! A validator is jailed when its [downtime](crate::downtime) is settled.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
 use ande_contracts::{AndeConsensus, ContractError};
-use ande_l1::{L1Error, L1View, ValidatorInfo, ValidatorStatus};
-use ande_primitives::Era;
-use tracing::{info, warn};
-
-use super::{CHECK_INTERVAL, Keeper, Sent};
-use crate::{
-    BatcherError,
-    turn::{keeper_rank, step},
+use ande_l1::{
+    CallOutcome, L1Error, L1View, MaintenanceError, MaintenanceSender, TakeoverTimer,
+    ValidatorInfo, ValidatorStatus, keeper_rank,
 };
+use tracing::info;
 
-impl Keeper {
-    /// After a halt, confirms this validator's presence so that it keeps its seat.
-    pub(super) async fn confirm_presence(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let Some(capabilities) = view.config.map(|config| config.capabilities) else {
-            return Ok(false);
-        };
-        let may_be_due = view.era > Era(0)
-            && capabilities.requires_presence()
-            && (!view.launched || capabilities.accepts_late_presence());
-        if !may_be_due || self.turns.rotated == Some(view.era) {
-            return Ok(false);
-        }
-        let has_seat = |own: &&ValidatorInfo| {
-            matches!(own.status, ValidatorStatus::Active | ValidatorStatus::Jailed)
-        };
-        let Some(own) = view.validator_of(self.own).filter(has_seat) else {
-            if view.launched {
-                return Ok(false);
-            }
-            let set = self.store.last_set().await?;
-            let member = set.as_ref().and_then(|set| set.committee.get(self.own));
-            if let Some(own) = member.and_then(|it| view.endpoint_of(it)).filter(has_seat) {
-                warn!(
-                    validator = own.id,
-                    key = %own.signer,
-                    "the chain is halted, and a relaunch seats this validator with its new key: restart \
-                     the node with that key now, or the validator loses its seat"
-                );
-                self.turns.rotated = Some(view.era);
-            }
-            return Ok(false);
-        };
-        if self.turns.present == Some(view.era) {
-            return Ok(false);
-        }
-        let input = AndeConsensus::confirmPresenceCall { id: own.id }.abi_encode();
-        let mut sent =
-            self.send_as_validator(&format!("present:{}", view.era.0), input.into()).await?;
-        // A jailed validator has lost its seat, or anybody may soon remove it.
-        if own.status == ValidatorStatus::Jailed && !view.launched {
-            let input = AndeConsensus::unjailCall { id: own.id }.abi_encode();
-            let left =
-                self.send_as_validator(&format!("returned:{}", view.era.0), input.into()).await?;
-            if !matches!(sent, Sent::Done) {
-                sent = left;
-            }
-        }
-        match sent {
-            Sent::Done => {
-                info!(validator = own.id, "confirmed this validator's presence after the halt")
-            }
-            // The chain runs, and this validator owes no confirmation.
-            Sent::Refused(_) if view.launched => {}
-            Sent::Refused(reverted) => warn!(
-                validator = own.id,
-                %reverted,
-                "the contract rejected this validator's presence confirmation; its owner must run \
-                 `ande validator confirm-presence`, or `unjail` if the validator has lost its seat"
-            ),
-        }
-        self.turns.present = Some(view.era);
-        Ok(true)
-    }
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
 
+#[derive(Default)]
+pub(crate) struct Jail {
+    checked_at: Option<Instant>,
+    absent: TakeoverTimer,
+    /// Jailed validators that have already lost their seat.
+    unseated: Vec<u32>,
+}
+
+impl Jail {
     /// Unjails this validator as soon as possible, and removes validators that stayed in jail too
     /// long.
-    pub(super) async fn look_into_jail(&mut self, view: &L1View) -> Result<bool, BatcherError> {
-        let looked = self.turns.jail.is_some_and(|at| at.elapsed() < CHECK_INTERVAL);
+    pub(crate) async fn check(
+        &mut self,
+        sender: &MaintenanceSender,
+        view: &L1View,
+    ) -> Result<bool, MaintenanceError> {
+        let was_checked = self.checked_at.is_some_and(|at| at.elapsed() < CHECK_INTERVAL);
         // A validator that is behind would miss its turns and be jailed again.
-        let is_behind = view.tip.is_none_or(|tip| self.store.latest() < tip.end_height);
+        let is_behind = view.tip.is_none_or(|tip| sender.store.latest() < tip.end_height);
         let jailed: Vec<_> = view
             .validators
             .iter()
-            .filter(|v| v.status == ValidatorStatus::Jailed && !(is_behind && v.signer == self.own))
+            .filter(|v| {
+                v.status == ValidatorStatus::Jailed && !(is_behind && v.signer == sender.validator)
+            })
             .collect();
-        self.turns.unseated.retain(|id| jailed.iter().any(|it| it.id == *id));
+        self.unseated.retain(|id| jailed.iter().any(|it| it.id == *id));
         let keeps_votes = view.config.is_some_and(|config| config.capabilities.jail_keeps_votes());
-        if looked || jailed.is_empty() || !view.launched || !keeps_votes {
+        if was_checked || jailed.is_empty() || !view.launched || !keeps_votes {
             return Ok(false);
         }
-        self.turns.jail = Some(Instant::now());
-        let client = self.transactions.client().clone();
+        self.checked_at = Some(Instant::now());
+        let client = sender.transactions.client().clone();
         for ValidatorInfo { id, signer, .. } in jailed {
             let id = *id;
-            if *signer == self.own {
+            if *signer == sender.validator {
                 let input = AndeConsensus::unjailCall { id }.abi_encode();
                 // The jail time may not be over yet.
-                if let Sent::Done =
-                    self.send_as_validator(&format!("unjail:{}", view.latest), input.into()).await?
+                if let CallOutcome::Succeeded = sender
+                    .send_as_validator(&format!("unjail:{}", view.latest), input.into())
+                    .await?
                 {
                     info!(validator = id, "this validator left jail and can propose again");
                     return Ok(true);
                 }
                 continue;
             }
-            if self.turns.unseated.contains(&id) {
+            if self.unseated.contains(&id) {
                 continue;
             }
             let call = AndeConsensus::removeAbsentCall { id };
-            if let Err(error) = client.call(self.consensus, &call, BlockId::latest()).await {
+            if let Err(error) = client.call(sender.consensus, &call, BlockId::latest()).await {
                 if is_unseated(&error) {
-                    self.turns.unseated.push(id);
+                    self.unseated.push(id);
                 }
                 continue;
             }
             let Some(open) = view.final_tip.zip(view.config) else { return Ok(false) };
-            let set = self.set(open.1.rules.epoch_of(open.0.end_height)).await?;
-            let rank = keeper_rank(&set.committee, id.into(), self.own).unwrap_or(u32::MAX);
-            if !self.turns.absent.is_over(id.into(), rank, step(self.takeover, view)) {
+            let set = sender.set(open.1.rules.epoch_of(open.0.end_height)).await?;
+            let rank = keeper_rank(&set.committee, id.into(), sender.validator).unwrap_or(u32::MAX);
+            if !self.absent.is_over(id.into(), rank, sender.takeover_delay(view)) {
                 return Ok(false);
             }
             let purpose = format!("absent:{id}:{}", view.latest);
-            if let Sent::Done = self.send(&purpose, call.abi_encode().into()).await? {
+            if let CallOutcome::Succeeded = sender.send(&purpose, call.abi_encode().into()).await? {
                 info!(
                     validator = id,
                     "a validator that stayed in jail lost its seat in the validator set"

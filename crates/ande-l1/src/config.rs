@@ -73,6 +73,12 @@ pub struct L1Config {
 }
 
 impl L1Config {
+    /// The time after which every other node has polled L1 too.
+    #[must_use]
+    pub fn propagation_time(&self) -> Duration {
+        self.idle_interval.max(self.poll_interval).saturating_mul(2)
+    }
+
     /// EIP-712 domain of the deployment.
     #[must_use]
     pub fn domain(&self, l2_chain_id: u64) -> Domain {

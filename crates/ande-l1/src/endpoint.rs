@@ -260,7 +260,8 @@ fn without_secrets(url: &Url) -> String {
 }
 
 /// Truncates an endpoint's message and removes the URLs in it, so that it can be logged.
-pub(crate) fn bounded(text: &str) -> String {
+#[must_use]
+pub fn bounded(text: &str) -> String {
     let text: String = text.chars().filter(|c| !c.is_control()).take(MAX_MESSAGE).collect();
     // A URL in a foreign text may carry credentials.
     text.split_whitespace()

@@ -23,15 +23,10 @@
 //! Before a node signs anything, [`L1Reader::check_deployment`] verifies that the contracts match
 //! its configuration and genesis. [`check_timing`] rejects settings with which the chain would
 //! stall at every epoch. [`ForkContract`] reads hard fork times and signals readiness, and
-//! [`BridgeView`] holds the bridge's withdrawal roots.
+//! [`BridgeView`] holds the bridge's withdrawal roots. [`RootRecord`] encodes the call that records one.
 //!
 //! Deployed contracts are immutable, so chains differ in what their contracts can do. Callers ask
 //! [`ConsensusCapabilities`] and [`BridgeCapabilities`], and never compare versions.
-//!
-//! # Recording roots
-//!
-//! [`RootRecord`] encodes the call that records a batch in the bridge. [`collect_attestations`] and
-//! [`AttesterClient`] gather the attesters' signatures that must reach L1 before that call.
 //!
 //! # Sending transactions
 //!
@@ -47,12 +42,15 @@
 //! * **Cancellation.** L1 mempools do not mix blob and regular transactions of one account. A stuck
 //!   transaction of the other kind is replaced with an empty one.
 //!
+//! Validators take turns to send the calls that anybody may send ([`TakeoverTimer`]). The keeper and the
+//! bridge send theirs through a [`MaintenanceSender`].
+//!
 //! # Blobs
 //!
 //! [`BlobBundle`] computes the KZG commitments and proofs for EIP-4844 blobs. [`BlobSource`]
 //! fetches blobs from beacon nodes and verifies them against their versioned hashes.
 
-mod attestations;
+mod attesters;
 mod backlog;
 mod backoff;
 mod beginning;
@@ -76,6 +74,7 @@ mod forks;
 mod heads;
 mod launch;
 mod log_span;
+mod maintenance;
 mod pace;
 mod poller;
 mod quorum;
@@ -83,6 +82,7 @@ mod reader;
 mod root_record;
 mod sets;
 mod size_limit;
+mod takeover;
 #[cfg(feature = "test-support")]
 pub mod test_support;
 mod timing;
@@ -94,10 +94,7 @@ mod view;
 mod withdrawal_log;
 mod withdrawal_roots;
 
-pub use attestations::{
-    ATTESTER_ALARM, Attest, AttestError, Attestation, AttesterClient, AttesterCommittee,
-    NoSignature, collect_attestations,
-};
+pub use attesters::{Attestation, AttesterCommittee};
 pub use backlog::ForcedBacklog;
 pub use beginning::read_beginning;
 pub use blobs::{
@@ -116,22 +113,25 @@ pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;
 pub use deployment::{ContractConfig, read_config};
 pub use development::{is_development_chain, is_development_chain_id};
-pub use endpoint::{Answer, EndpointStatus, Params, Standing};
+pub use endpoint::{Answer, EndpointStatus, Params, Standing, bounded};
 pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forced::{FORCED_PAGE, read_forced};
 pub use forks::{AnnouncedFork, ContractForks, ForkContract};
 pub use launch::LaunchProgress;
 pub use log_span::LogSpan;
+pub use maintenance::{CallOutcome, MaintenanceError, MaintenanceSender};
 pub use pace::Pace;
 pub use reader::{L1Reader, ReaderError};
 pub use root_record::{RootClaim, RootRecord, newest_settled_batch};
 pub use sets::read_set;
 pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
+pub use takeover::{TakeoverTimer, keeper_rank, takeover_delay};
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, TxConfig, TxError, TxKey, TxManager,
-    TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
+    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, RefundTag, RetryPause, TxConfig,
+    TxError, TxKey, TxManager, TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
+    split_refund_tag,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};

@@ -35,7 +35,9 @@ impl RootClaim {
         })
     }
 
-    pub(crate) const fn to_sol(self) -> AndeAttesters::RootClaim {
+    /// Converts the claim to its contract binding.
+    #[must_use]
+    pub const fn to_sol(self) -> AndeAttesters::RootClaim {
         AndeAttesters::RootClaim {
             batchHash: self.batch_hash,
             stateRoot: self.state_root,

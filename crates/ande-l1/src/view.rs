@@ -107,6 +107,14 @@ pub struct L1View {
 }
 
 impl L1View {
+    /// The bridge, unless it has ended, has moved or is paused.
+    #[must_use]
+    pub fn open_bridge(&self) -> Option<&BridgeView> {
+        self.bridge
+            .as_ref()
+            .filter(|bridge| !bridge.is_closed() && self.latest_time >= bridge.paused_until)
+    }
+
     /// Whether the last read succeeded.
     #[must_use]
     pub const fn is_up(&self) -> bool {

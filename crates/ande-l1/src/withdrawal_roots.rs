@@ -16,6 +16,8 @@ use crate::{AttesterCommittee, BridgeCapabilities, DeploymentError, L1Client, L1
 
 /// Number of records in a full page that the contract returns.
 const PAGE: usize = 256;
+/// Maximum number of roots that validators pay for per withdrawal delay: one an hour in production.
+const RECORDS_PER_DELAY: u64 = 24;
 
 /// The state of `AndeBridge`.
 #[derive(Clone, Debug, Default)]
@@ -117,6 +119,12 @@ impl BridgeView {
     #[must_use]
     pub fn last_recorded(&self) -> u64 {
         self.records.first().map_or(0, |record| record.batchIndex.to())
+    }
+
+    /// Minimum number of seconds between two records that validators send or get refunded.
+    #[must_use]
+    pub const fn record_interval(&self) -> u64 {
+        self.delay / RECORDS_PER_DELAY
     }
 
     /// Whether the bridge has ended or moved, and so takes no further record.

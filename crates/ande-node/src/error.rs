@@ -6,13 +6,13 @@ use std::{
     net::SocketAddr,
 };
 
-use alloy_primitives::B256;
 use ande_batcher::BatcherError;
+use ande_bridge::HistoryError;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
 use ande_consensus_api::{EngineError, SignError};
 use ande_execution::ExecutionClientError;
 use ande_keys::KeyFileError;
-use ande_l1::{L1Error, ReaderError};
+use ande_l1::{L1Error, MaintenanceError, ReaderError};
 use ande_membership::MembershipError;
 use ande_peer::PeerError;
 use ande_preflight::PreflightError;
@@ -75,6 +75,9 @@ pub enum NodeError {
     /// Batches cannot be read, verified or stored.
     #[error("the batches of this node are in doubt")]
     Batcher(#[from] BatcherError),
+    /// The keeper cannot read its evidence or journal its transactions.
+    #[error("the database cannot be used")]
+    Keeper(#[from] MaintenanceError),
     /// The slashing protection file is locked, damaged, or belongs to another key or chain.
     #[error("slashing protection (keys.guard) rejects this process")]
     Guard(#[from] GuardError),
@@ -115,19 +118,9 @@ pub enum NodeError {
     /// A node has an attester key, but its chain has no bridge.
     #[error("attester.key is set, but the genesis has no bridge: remove the [attester] section")]
     AttesterWithoutBridge,
-    /// An attester's data directory has blocks that it has not validated as an attester.
-    #[error(
-        "this attester has not validated the stored blocks, which come from state sync, a snapshot, \
-         a restore or a run without attester.key: start with an empty data directory, or confirm \
-         with another attester that block {height} has this hash and set attester.trusted_block = \
-         \"{hash}\""
-    )]
-    UntrustedHistory {
-        /// Height of the latest stored block.
-        height: Height,
-        /// Hash of its Ethereum header.
-        hash: B256,
-    },
+    /// An attester cannot use the stored blocks.
+    #[error(transparent)]
+    AttesterHistory(#[from] HistoryError),
     /// The node must restart because a new era began or its role changed. This is not a failure.
     #[error("era {0} began")]
     NewEra(Era),
@@ -161,7 +154,11 @@ impl NodeError {
             Self::Preflight(error) => preflight_exit_code(error),
             Self::Sync(error) => sync_exit_code(error),
             Self::Guard(error) => guard_exit_code(error),
-            Self::Store(error) if error.is_permanent() => EXIT_CONFIG,
+            Self::Store(error) | Self::AttesterHistory(HistoryError::Store(error))
+                if error.is_permanent() =>
+            {
+                EXIT_CONFIG
+            }
             Self::Sign(SignError::Guard(source)) if is_disk_full(source) => EXIT_FAILURE,
             Self::Sign(SignError::Unavailable(_)) => EXIT_FAILURE,
             Self::Key(_) | Self::Sign(_) => EXIT_KEY,
@@ -172,11 +169,13 @@ impl NodeError {
             | Self::Celestia(_)
             | Self::NeedsState { .. }
             | Self::AttesterWithoutBridge
-            | Self::UntrustedHistory { .. } => EXIT_CONFIG,
+            | Self::AttesterHistory(HistoryError::Untrusted { .. }) => EXIT_CONFIG,
             Self::Store(_)
             | Self::Reader(_)
             | Self::Sequencer(_)
             | Self::Batcher(_)
+            | Self::Keeper(_)
+            | Self::AttesterHistory(HistoryError::Store(_))
             | Self::Runtime(_)
             | Self::Log(_)
             | Self::Listen { .. }
@@ -224,7 +223,14 @@ fn preflight_exit_code(error: &PreflightError) -> u8 {
     match error {
         E::Store(error) if error.is_permanent() => EXIT_CONFIG,
         E::Key(_) | E::UnsafePoster { .. } => EXIT_KEY,
-        E::Config(_) | E::Genesis(_) | E::L1(_) | E::Deployment(_) | E::Timing(_) | E::Client(_) | E::Celestia(_) | E::UnsafeSettings(_) => EXIT_CONFIG,
+        E::Config(_)
+        | E::Genesis(_)
+        | E::L1(_)
+        | E::Deployment(_)
+        | E::Timing(_)
+        | E::Client(_)
+        | E::Celestia(_)
+        | E::UnsafeSettings(_) => EXIT_CONFIG,
         E::Store(_) | E::UnsafeContract(_) | E::DataLayer(_) => EXIT_FAILURE,
     }
 }
@@ -363,8 +369,12 @@ mod tests {
             (SyncError::UnreadForks(L1Error::NoCode(Address::ZERO)).into(), 1),
             (SyncError::NotRewound { to: first, reason: "" }.into(), 1),
             (NodeError::NeedsState { first }, 78),
+            (HistoryError::Untrusted { height: first, hash: B256::ZERO }.into(), 78),
             (PreflightError::UnsafeSettings(Vec::new()).into(), 78),
-            (PreflightError::UnsafePoster { poster: Address::ZERO, role: String::new() }.into(), 77),
+            (
+                PreflightError::UnsafePoster { poster: Address::ZERO, role: String::new() }.into(),
+                77,
+            ),
             (NodeError::NewEra(Era(1)), 1),
         ];
         for (error, code) in cases {

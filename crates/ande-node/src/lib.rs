@@ -2,7 +2,7 @@
 //!
 //! Other crates do the work. `ande-config` and `ande-keys` load the settings, `ande-membership`
 //! determines the validators, and `ande-sync` prepares the data directory. This crate connects
-//! them to the chain, the consensus engine, the batcher and the RPC servers.
+//! them to the chain, the consensus engine, the batcher, the keeper, the bridge and the RPC servers.
 //!
 //! # Start-up
 //!
@@ -14,7 +14,9 @@
 //! 3. It connects to the settlement chain (L1), if there is one, and checks the deployment
 //!    (`node/l1.rs`, `ande-preflight`).
 //! 4. It opens the executor, the mempool and the chain (`node/chain.rs`).
-//! 5. It starts the batcher (`node/batches.rs`), the watchers, and the servers (`node/servers.rs`).
+//! 5. It starts the batcher and the keeper (`node/batches.rs`), the bridge's services
+//!    (`node/bridge.rs`), a validator's watchers (`node/validator_duties.rs`), and the servers
+//!    (`node/servers.rs`).
 //! 6. It starts an engine (`node/consensus.rs`). A validator runs Tendermint consensus. A follower
 //!    runs the follower engine (`node/follower.rs`) and relays its clients' transactions to the
 //!    validators (`node/tx_relay.rs`). A validator with a remote signer follows until the signer
@@ -31,7 +33,7 @@
 //! * A validator's engine starts only after slashing protection has been reconciled with the
 //!   consensus WAL and the chain (`node/slashing_protection.rs`).
 //! * A node that detects bridge fraud stops taking blocks but keeps running, so that it can raise
-//!   alerts and serve proofs (`node/fraud_alarm.rs`).
+//!   alerts and serve proofs (`ande-bridge`).
 
 mod cli;
 mod error;

@@ -17,8 +17,9 @@ pub(crate) fn missing_admin_token(config: &NodeConfig) -> Option<&Path> {
 ///
 /// # Errors
 /// The file does not hold a valid token.
-pub fn configured_admin_token(config: &NodeConfig) -> Result<Option<Zeroizing<String>>, PreflightError> {
+pub fn configured_admin_token(
+    config: &NodeConfig,
+) -> Result<Option<Zeroizing<String>>, PreflightError> {
     let file = config.admin_token_file.as_deref().filter(|_| missing_admin_token(config).is_none());
     Ok(file.map(read_admin_token).transpose()?)
 }
-

@@ -25,7 +25,10 @@ const RETRY_DELAY_WITH_SETS: Duration = Duration::from_secs(30);
 ///
 /// # Errors
 /// The first check that fails.
-pub async fn check_settlement(config: &NodeConfig, genesis_hash: B256) -> Result<(), PreflightError> {
+pub async fn check_settlement(
+    config: &NodeConfig,
+    genesis_hash: B256,
+) -> Result<(), PreflightError> {
     let mut reader =
         L1Reader::connect(config.l1.clone())?.with_bridge(Genesis::read(config)?.bridge());
     // The user who runs the tool may lack permission to read the data directory.

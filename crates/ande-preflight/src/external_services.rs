@@ -42,4 +42,3 @@ pub fn check_client_secret(config: &NodeConfig) -> Result<(), PreflightError> {
     }
     Ok(())
 }
-

@@ -18,7 +18,11 @@ const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 /// Resolves only if `poster` has another role. A node runs this check in the background, so that it
 /// still starts while L1 is unreachable.
-pub async fn check_posting_key(client: L1Client, consensus: Address, poster: Address) -> PreflightError {
+pub async fn check_posting_key(
+    client: L1Client,
+    consensus: Address,
+    poster: Address,
+) -> PreflightError {
     loop {
         match role_of(&client, consensus, poster).await {
             Ok(Some(role)) => return PreflightError::UnsafePoster { poster, role },

@@ -49,4 +49,3 @@ pub fn lacks_beacon(config: &NodeConfig) -> bool {
         && config.batcher.allows_blobs()
         && config.beacon_urls.is_empty()
 }
-

@@ -1,17 +1,13 @@
 //! Reorgs the stored chain when a new era has replaced its latest blocks.
 
+use ande_bridge::{AttesterHistory, FraudLog, is_held};
 use ande_config::NodeConfig;
 use ande_membership::{load_clusters, store_cluster_sets};
 use ande_primitives::Height;
 use ande_store::{ChainIdentity, Store};
 use tracing::{info, warn};
 
-use crate::{
-    AttesterHistory,
-    error::SyncError,
-    fraud_log::{FraudLog, is_held},
-    rewind::drop_above,
-};
+use crate::{error::SyncError, rewind::drop_above};
 
 /// Opens the database, and drops the blocks that a new era has reorged out.
 ///
@@ -34,7 +30,7 @@ pub async fn open_store(config: &NodeConfig, identity: ChainIdentity) -> Result<
     let Some(first) = void else { return Ok(store) };
     let signed = AttesterHistory(&store).signed().await?;
     if first <= signed {
-        let findings = FraudLog::of(&config.data_dir, store.era());
+        let findings = FraudLog::new(&config.data_dir, store.era());
         let finding = format!("a new era replaces the attested blocks from {first} to {signed}");
         let pinned = findings.add(&finding).and_then(|()| findings.hold());
         return pinned.map(|()| store).map_err(|source| SyncError::Rewind { source });

@@ -4,6 +4,7 @@
 use std::{fmt, sync::Arc};
 
 use alloy_primitives::B256;
+use ande_bridge::{ExitRetention, exit_height_to_keep};
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::{
     ClientStatus, ClientTimeouts, EmbeddedExecutor, EvmConfig, EvmReader, ExecutionClient,
@@ -19,11 +20,7 @@ use tokio::sync::watch;
 use tracing::warn;
 
 use crate::{
-    data_dir::state_dir,
-    error::SyncError,
-    exit::{ExitRetention, kept_height},
-    forks::Forks,
-    imported_state::GenesisStateFile,
+    data_dir::state_dir, error::SyncError, forks::Forks, imported_state::GenesisStateFile,
 };
 
 /// An open executor, with the handles through which other services read its state.
@@ -198,7 +195,7 @@ pub async fn open(
     }
     // A new era can reorg back to the last finalized block, and holders may exit at an older one.
     // Protect both states before any block is executed.
-    let exit = kept_height(store, &reader, config.settles()).await?;
+    let exit = exit_height_to_keep(store, &reader, config.settles()).await?;
     reader.keep_from(store.heads().borrow().finalized.min(exit).0);
     let (executor, client): (Arc<dyn Executor>, _) = match client {
         None => (Arc::new(evm.clone()), None),

@@ -1,4 +1,5 @@
-//! Opens the state of a stopped node at the exit block.
+//! Opens the state of a stopped node at the exit block, against which holders prove their funds
+//! if the bridge ends.
 //!
 //! A running node limits how far it rolls its trie back for a proof. This module rolls back a copy
 //! of the state database instead, which works in bounded memory over any number of blocks.
@@ -9,19 +10,18 @@ use std::{
     sync::Arc,
 };
 
+use ande_bridge::read_withdrawal;
 use ande_config::{Genesis, NodeConfig};
 use ande_contracts::AndeGate::Message;
 use ande_execution::{
     EmbeddedExecutor, EvmConfig, EvmReader, ExecutionError, NoSenders, state::StateStore,
 };
 use ande_keys::FileError;
-use ande_l1::stored_withdrawal;
 use ande_membership::chain_identity;
 use ande_primitives::Height;
 use ande_sequencer::{SenderCache, recover};
 use ande_store::{ChainReader, Store};
 
-use super::messages;
 use crate::{
     data_dir::{remove_dir, remove_whole, state_dir},
     draft_dir::{DataDirError, draft_of, publish},
@@ -106,11 +106,7 @@ impl ExitState {
     /// # Errors
     /// A database cannot be read.
     pub async fn withdrawal(&self, number: u64) -> Result<Option<Message>, SyncError> {
-        if let Some(message) = stored_withdrawal(&self.store, number).await? {
-            return Ok(Some(message));
-        }
-        let block = messages::block_of(&self.evm, number).map_err(unreadable)?;
-        block.map_or(Ok(None), |block| messages::read(&self.evm, block, number)).map_err(unreadable)
+        Ok(read_withdrawal(&self.store, &self.evm, number).await?)
     }
 
     /// Closes the databases.
@@ -171,3 +167,6 @@ fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
 fn unreadable(error: impl std::fmt::Display) -> SyncError {
     ExecutionError::State(error.to_string()).into()
 }
+
+#[cfg(test)]
+mod tests;

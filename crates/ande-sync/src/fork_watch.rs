@@ -1,74 +1,87 @@
-//! Compares this node's fork schedule with those of the validators, and reports the result in
-//! warnings and metrics.
+//! Keeps a running node's fork schedule current, and compares it with those of the validators.
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
 
 use alloy_primitives::Address;
 use ande_clock::now_ms;
 use ande_execution::EvmReader;
-use ande_forks::{Announcement, ForkOutlook, Voter};
-use ande_l1::L1View;
-use ande_primitives::{EpochSet, Member};
-use ande_rpc::PeerBook;
+use ande_forks::{ForkOutlook, Voter, date};
+use ande_l1::{L1Reader, L1View};
+use ande_peer::Hello;
+use ande_primitives::{EpochSet, Member, NodeId};
 use ande_store::Store;
-use ande_sync::Forks;
 use ande_telemetry::{Metrics, ValidatorLabels};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
-use tracing::warn;
+use tracing::{info, warn};
 
-use super::{Node, chain::ChainServices};
+use crate::{error::SyncError, forks::Forks};
 
 const INTERVAL: Duration = Duration::from_millis(500);
 /// Time after which the same warning is logged again.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Keeps the [`ForkOutlook`] of a node current.
-pub(super) struct ForkWatch {
-    name: String,
-    signer: Option<Address>,
-    store: Store,
-    evm: Option<EvmReader>,
-    forks: watch::Receiver<Forks>,
+/// Reads the fork contract every `pause`, and applies and publishes each newer schedule.
+///
+/// # Errors
+/// The schedule cannot be stored. The function does not return otherwise.
+pub async fn follow_fork_contract(
+    reader: L1Reader,
     l1: watch::Receiver<L1View>,
-    book: PeerBook,
-    outlook: watch::Sender<ForkOutlook>,
-    metrics: Metrics,
+    pause: Duration,
+    store: Store,
+    evm: EvmReader,
+    published: watch::Sender<Forks>,
+) -> Result<(), SyncError> {
+    let mut forks = published.borrow().clone();
+    loop {
+        tokio::time::sleep(pause).await;
+        let known = forks.read.locked_in.len();
+        let is_newer = l1.borrow().final_block > forks.read.block;
+        if !is_newer || !forks.read_again(&reader).await {
+            continue;
+        }
+        // The schedule must be on disk before a signal is sent, and in the EVM before the
+        // announcement stops holding back votes.
+        forks.store(&store).await?;
+        evm.set_forks(forks.schedule());
+        published.send_replace(forks.clone());
+        for (fork, time) in forks.read.locked_in.iter().skip(known) {
+            info!(fork, time = date(*time), "a fork is locked in; execution clients need its time");
+        }
+    }
 }
 
-/// The outlook of a node whose newest block has the timestamp `head`.
-pub(super) fn outlook(
-    forks: &Forks,
-    head: u64,
-    set: Option<&EpochSet>,
-    voters: &[Voter],
-) -> ForkOutlook {
-    let announced = forks.read.announced.as_ref();
-    let announced =
-        announced.map(|it| Announcement { fork: it.name.clone(), earliest: it.earliest });
-    ForkOutlook::new(forks.schedule(), announced, head, voters, |weight| {
-        set.is_some_and(|set| set.quorum.is_reached(weight, set.committee.total_weight()))
-    })
+/// Keeps the [`ForkOutlook`] of a node current, and reports it in warnings and metrics.
+#[derive(Debug)]
+pub struct ForkWatch {
+    /// The node's name.
+    pub name: String,
+    /// Address of the node's voting key, if it has one.
+    pub signer: Option<Address>,
+    /// The node's database.
+    pub store: Store,
+    /// `None` with the executor `none`.
+    pub evm: Option<EvmReader>,
+    /// The node's own schedule.
+    pub forks: watch::Receiver<Forks>,
+    /// The node's view of the validators.
+    pub l1: watch::Receiver<L1View>,
+    /// The last hello of each peer.
+    pub book: watch::Receiver<BTreeMap<NodeId, Hello>>,
+    /// Receives the result.
+    pub outlook: watch::Sender<ForkOutlook>,
+    /// The node's metrics.
+    pub metrics: Metrics,
 }
 
 impl ForkWatch {
-    pub(super) fn of(node: &Node, chain: &ChainServices) -> Self {
-        Self {
-            name: node.config.name.clone(),
-            signer: node.keys.signer(),
-            store: node.store.clone(),
-            evm: chain.execution.reader(),
-            forks: chain.forks.subscribe(),
-            l1: node.l1.clone(),
-            book: node.directory.book(),
-            outlook: chain.outlook.clone(),
-            metrics: node.metrics.clone(),
-        }
-    }
-
     /// Runs until `shutdown`.
-    pub(super) async fn run(self, shutdown: CancellationToken) {
-        let (mut shown, mut said, mut said_at) = (Vec::new(), None, Instant::now());
+    pub async fn run(self, shutdown: CancellationToken) {
+        let (mut shown, mut logged, mut logged_at) = (Vec::new(), None, Instant::now());
         let mut set = None;
         loop {
             // Keep the last known validator set: without one, the outlook could not stop the node
@@ -77,12 +90,12 @@ impl ForkWatch {
             let forks = self.forks.borrow().clone();
             let voters = set.as_ref().map(|set| self.voters(set, &forks)).unwrap_or_default();
             let head = self.evm.as_ref().map_or(0, |evm| evm.head().timestamp);
-            let outlook = outlook(&forks, head, set.as_deref(), &voters);
+            let outlook = forks.outlook(head, set.as_deref(), &voters);
             shown = self.measure(&outlook, voters, &shown);
             let warning = outlook.warning(now_ms() / 1_000);
-            if warning != said || said_at.elapsed() >= REMINDER_INTERVAL {
+            if warning != logged || logged_at.elapsed() >= REMINDER_INTERVAL {
                 warning.iter().for_each(|warning| warn!("{warning}"));
-                (said, said_at) = (warning, Instant::now());
+                (logged, logged_at) = (warning, Instant::now());
             }
             self.outlook.send_replace(outlook);
             if shutdown.run_until_cancelled(tokio::time::sleep(INTERVAL)).await.is_none() {

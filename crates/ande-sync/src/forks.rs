@@ -3,9 +3,9 @@
 
 use ande_config::NodeConfig;
 use ande_execution::{EvmGenesis, Payload, state::StateOptions};
-use ande_forks::{ChangeList, Fork, ForkSchedule, date};
+use ande_forks::{Announcement, ChangeList, Fork, ForkOutlook, ForkSchedule, Voter, date};
 use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
-use ande_primitives::{Block, Height, with_causes};
+use ande_primitives::{Block, EpochSet, Height, with_causes};
 use ande_store::{ChainReader, Store};
 use serde::{Deserialize, Serialize};
 use tracing::warn;
@@ -108,6 +108,16 @@ impl Forks {
         self.schedule_with(&self.read)
     }
 
+    /// Returns the outlook of a node whose newest block has the timestamp `head`.
+    pub fn outlook(&self, head: u64, set: Option<&EpochSet>, voters: &[Voter]) -> ForkOutlook {
+        let announced = self.read.announced.as_ref();
+        let announced =
+            announced.map(|it| Announcement { fork: it.name.clone(), earliest: it.earliest });
+        ForkOutlook::new(self.schedule(), announced, head, voters, |weight| {
+            set.is_some_and(|set| set.quorum.is_reached(weight, set.committee.total_weight()))
+        })
+    }
+
     fn schedule_with(&self, read: &ContractForks) -> ForkSchedule {
         read.locked_in.iter().fold(self.of_genesis.clone(), |all, (name, time)| {
             let earlier = all.time_of(name).map_or(*time, |other| other.min(*time));
@@ -128,7 +138,7 @@ impl Forks {
     }
 
     /// Reads the contract at the latest final L1 block. Returns whether that gave a newer response.
-    pub async fn read_again(&mut self, reader: &L1Reader) -> bool {
+    pub(crate) async fn read_again(&mut self, reader: &L1Reader) -> bool {
         self.read_newer(reader).await.inspect_err(warn_unread).unwrap_or(false)
     }
 
@@ -157,7 +167,7 @@ impl Forks {
     ///
     /// # Errors
     /// The database cannot be written.
-    pub async fn store(&self, store: &Store) -> Result<(), SyncError> {
+    pub(crate) async fn store(&self, store: &Store) -> Result<(), SyncError> {
         let stored = Stored { schedule: self.schedule(), read: self.read.clone() };
         let bytes = serde_json::to_vec(&stored).map_err(SyncError::StoredForks)?;
         Ok(store.put_meta(KEY, &bytes).await?)

@@ -9,12 +9,13 @@
 //! | Verify against L1 | [`rebuild`] | the batches and the forced queue on L1 |
 //! | Rebuild the state | [`rebuild_state()`] | the node's own blocks |
 //! | Reorg in a new era | [`open_store`] | the node's own state history |
-//! | Rewind after bridge fraud | [`rewind()`], [`FraudLog`] | the node's own state history |
+//! | Rewind after bridge fraud | [`rewind()`] | the node's own state history |
 //! | Exit from an ended bridge | [`ExitState`], [`rebuild_up_to`] | the node's own state history, or L1 |
 //! | Pruning | [`pruner::run`] | |
 //!
 //! Most of these execute blocks, so the crate also opens the executor ([`execution::open`]) with
-//! the node's hard fork schedule ([`Forks`]). A running node opens its executor in the same way.
+//! the node's hard fork schedule ([`Forks`]). A running node opens its executor in the same way,
+//! and then keeps the schedule current with [`follow_fork_contract`] and [`ForkWatch`].
 //!
 //! State sync resembles Ethereum's snap sync, without a healing phase: the source pins one state,
 //! and the node downloads its Merkle trie top-down in chunks. The node verifies each chunk against
@@ -31,19 +32,17 @@
 //!   interrupted rewind can be repeated.
 //! * Pruning keeps every state since the last finalized block, because a new era can reorg the
 //!   chain back to that block. On a chain with a bridge it also keeps every state since the last
-//!   ready record, and every withdrawal ([`ExitRetention`]).
+//!   ready record, and every withdrawal ([`ande_bridge::ExitRetention`]).
 //! * Nothing in this crate touches the slashing protection file.
 
-mod attester_history;
 pub mod data_dir;
-mod deposit_audit;
 mod draft_dir;
 mod eras;
 mod error;
 pub mod execution;
-mod exit;
+mod exit_state;
+mod fork_watch;
 mod forks;
-mod fraud_log;
 mod imported_state;
 mod last_failure;
 mod links;
@@ -57,14 +56,12 @@ mod snapshot;
 mod state_sync;
 mod validator_sets;
 
-pub use attester_history::AttesterHistory;
-pub use deposit_audit::{DepositCheck, Deposits};
 pub use draft_dir::DataDirError;
 pub use eras::open_store;
 pub use error::{FormatError, Refusal, SnapshotError, SyncError};
-pub use exit::{ExitRetention, ExitState, ExitStateError};
+pub use exit_state::{ExitState, ExitStateError};
+pub use fork_watch::{ForkWatch, follow_fork_contract};
 pub use forks::Forks;
-pub use fraud_log::{FraudLog, is_held};
 pub use imported_state::{
     DumpError, DumpProgress, GenesisStateFile, ImportedGenesis, StateFileError, add_imported_state,
     import_dump,

@@ -5,12 +5,11 @@
 
 use std::time::Duration;
 
+use ande_bridge::ExitRetention;
 use ande_primitives::{Height, with_causes};
 use ande_store::Store;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
-
-use crate::exit::ExitRetention;
 
 /// Number of new blocks between two pruning runs.
 const PRUNE_EVERY_BLOCKS: u64 = 64;

@@ -4,6 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_batcher::{DerivationSource, L1Derivation, PostedBlocks};
+use ande_bridge::{DepositCheck, Deposits, audit_deposits};
 use ande_config::{Genesis, NodeConfig, data_layer, genesis_hash};
 use ande_l1::{BlobSource, L1Reader, read_beginning};
 use ande_membership::{MembershipError, begin_contract_phase_offline, chain_identity, present};
@@ -13,7 +14,6 @@ use ande_store::Store;
 use serde::Serialize;
 
 use crate::{
-    deposit_audit::{DepositCheck, check_deposits},
     draft_dir::{check_vacant, draft_of, move_aside, publish},
     error::SyncError,
     execution,
@@ -141,6 +141,25 @@ pub async fn rebuild(
     let deposits = check_deposits(&config, &reader, &store, on_progress).await;
     store.close().await;
     Ok((rebuilt, deposits?))
+}
+
+/// Audits the deposits of the stored blocks. Returns `None` for a chain without a bridge.
+async fn check_deposits(
+    config: &NodeConfig,
+    reader: &L1Reader,
+    store: &Store,
+    on_progress: impl FnMut(u64, u64),
+) -> Result<Option<DepositCheck>, SyncError> {
+    let genesis = Genesis::read(config)?;
+    let Some(bridge) = genesis.bridge() else { return Ok(None) };
+    let execution =
+        execution::open(genesis, None, config, store, Arc::new(SenderCache::new())).await?;
+    let arrived = execution.reader().map(|evm| Deposits::arrived(&evm, store.latest().0));
+    execution.close().await;
+    // The audit may take long, and does not need the state.
+    drop(execution);
+    let arrived = arrived.transpose()?.unwrap_or_default();
+    Ok(Some(audit_deposits(&config.l1, reader, store, bridge, arrived, on_progress).await?))
 }
 
 /// Like [`rebuild`], but stops after the batch that contains block `last` and audits no deposits.

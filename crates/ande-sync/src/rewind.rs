@@ -3,6 +3,7 @@
 
 use std::path::PathBuf;
 
+use ande_bridge::FraudLog;
 use ande_config::{ExecutorConfig, NodeConfig, genesis_hash};
 use ande_execution::{
     ExecutionError,
@@ -16,7 +17,6 @@ use tracing::warn;
 use crate::{
     data_dir::{remove_wal, remove_whole, state_dir},
     error::SyncError,
-    fraud_log::FraudLog,
     last_failure::LastFailure,
 };
 
@@ -36,8 +36,8 @@ pub async fn rewind(config: &NodeConfig, to: Height, force: bool) -> Result<(), 
     if !config.settles() {
         return refused("this chain has no contracts, or has left them");
     }
-    let findings = FraudLog::of(&config.data_dir, store.era());
-    if !force && !findings.exist() {
+    let findings = FraudLog::new(&config.data_dir, store.era());
+    if !force && !findings.exists() {
         return refused(
             "this node has found no forgery; pass --force to pin it to that block anyway",
         );

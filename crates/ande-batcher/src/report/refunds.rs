@@ -16,7 +16,6 @@ use super::{
 };
 use crate::{
     BatcherError, DaCost, attempt,
-    keeper::RECORDS_PER_DELAY,
     ledger::blocks_of,
     paid::Paid,
     submission::{Submission, SubmittedData},
@@ -99,7 +98,7 @@ impl Reading<'_> {
         // The bridge takes any number of records, so their refunds have a rate limit.
         let take_turn = |last: &mut u64| {
             let time = transaction.block.timestamp;
-            let is_due = time >= last.saturating_add(self.bridge.delay / RECORDS_PER_DELAY);
+            let is_due = time >= last.saturating_add(self.bridge.record_interval());
             *last = if is_due { time } else { *last };
             is_due
         };

@@ -5,9 +5,9 @@ use alloy::{
     network::TransactionResponse as _,
     primitives::{Address, B256, Bytes},
 };
-use ande_l1::{L1Block, L1Client, L1Error};
+use ande_l1::{L1Block, L1Client, L1Error, split_refund_tag};
 
-use crate::{da_cost::GAS_PER_BLOB, refund_tag};
+use crate::da_cost::GAS_PER_BLOB;
 
 /// A successful transaction in a final L1 block.
 #[derive(Clone, Debug)]
@@ -36,7 +36,7 @@ impl Spending {
         let position = receipt.transaction_index.unwrap_or_default();
         let transaction = client.mined_transaction(hash, block.number, position).await?;
         let transaction = transaction.ok_or_else(missing)?;
-        let (input, tag) = refund_tag::split(transaction.input());
+        let (input, tag) = split_refund_tag(transaction.input());
         Ok(Self {
             beneficiary: tag.unwrap_or(transaction.from()),
             to: transaction.to(),

@@ -1,6 +1,7 @@
-use ande_config::KeyConfig;
+use ande_config::{AttesterConfig, KeyConfig};
 use ande_membership::test_support::{chain, identity, set};
 use ande_primitives::{Era, Term};
+use ande_store::Store;
 
 use super::*;
 
@@ -11,7 +12,7 @@ async fn blocks_that_no_attester_imported_need_the_operators_trust() {
     store.put_set(&set()).await.unwrap();
     let start = async |trusted_block| {
         let key = KeyConfig { file: "attester.key".into(), password: None };
-        check_history(Some(&AttesterConfig { key, trusted_block }), &store).await
+        AttesterHistory(&store).check(Some(&AttesterConfig { key, trusted_block })).await
     };
     let commits = chain(2);
     let [first, second] = [0, 1].map(|it| commits[it].block.header.execution_hash);
@@ -19,12 +20,12 @@ async fn blocks_that_no_attester_imported_need_the_operators_trust() {
     store.commit(&commits[0]).await.unwrap();
     start(None).await.unwrap();
 
-    check_history(None, &store).await.unwrap();
+    AttesterHistory(&store).check(None).await.unwrap();
     store.commit(&commits[1]).await.unwrap();
     for trusted in [None, Some(first)] {
         let error = start(trusted).await.unwrap_err();
         assert!(error.to_string().contains(&format!("trusted_block = \"{second}\"")), "{error}");
-        assert_eq!(error.exit_code(), 78);
+        assert!(matches!(error, crate::HistoryError::Untrusted { .. }));
     }
     start(Some(second)).await.unwrap();
     start(None).await.unwrap();

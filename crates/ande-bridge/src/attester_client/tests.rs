@@ -5,12 +5,14 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_contracts::AndeAttesters::attestCall;
-use ande_l1::{AttestError, Attestation, AttesterClient, AttesterCommittee, RootClaim, RootRecord};
+use ande_l1::{Attestation, AttesterCommittee, RootClaim, RootRecord};
 use ande_primitives::ValidatorKey;
 use axum::{Router, response::Redirect, routing::post};
 use futures::StreamExt as _;
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
+
+use super::{AttestError, AttesterClient};
 
 const VERIFIER: Address = Address::repeat_byte(0xa7);
 const CLAIM: RootClaim = RootClaim {
@@ -79,7 +81,7 @@ async fn only_a_members_own_signature_of_the_same_claim_counts() {
         ("ftp", "not an http or https URL"),
     ] {
         let (client, batch) = (committee(&[(1, path)], 1).await, batch());
-        let reason = client.ask_all(&batch).next().await.unwrap().1.unwrap_err().to_string();
+        let reason = client.request_all(&batch).next().await.unwrap().1.unwrap_err().to_string();
         assert!(reason.contains(words), "{path}: {reason}");
     }
 }

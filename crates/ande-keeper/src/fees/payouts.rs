@@ -1,22 +1,21 @@
 //! Brings the fund's refunds to this validator's posting account (rule F9), and the surplus to its
 //! recipient (rule F10). A closing call starts the withdrawal, and this service claims it on L1.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use alloy::{eips::BlockId, sol_types::SolCall as _};
 use alloy_primitives::{Address, Bytes, U256};
 use ande_clock::now_ms;
-use ande_consensus_api::ConsensusSigner;
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{CallError, EvmReader};
 use ande_fees::{AndeFees, FUND};
-use ande_l1::{BridgeView, L1Error, L1View, TxError, TxManager, TxRequest, TxStatus};
+use ande_l1::{BridgeView, L1Error, L1View, TxError, TxRequest, TxStatus};
 use ande_primitives::with_causes;
-use ande_store::{Store, StoreError};
+use ande_store::StoreError;
 use tokio::sync::watch;
 use tracing::{debug, info, warn};
 
-use super::Node;
+use crate::parts::ValidatorParts;
 
 /// The L1 gas of one claim (`contracts/GAS.md`).
 const CLAIM_GAS: u128 = 120_000;
@@ -46,52 +45,36 @@ enum PayoutError {
     Store(#[from] StoreError),
 }
 
-/// Decides when a validator collects its earnings, and claims the fund's withdrawals.
-pub(super) struct Payouts {
-    signer: Address,
-    /// Tells whether this node is a standby, which leaves the claims to the active node.
-    key: Arc<dyn ConsensusSigner>,
-    store: Store,
+/// Claims the fund's withdrawals, and decides when a validator collects its earnings. `pay_to` holds the
+/// posting account while the validator should withdraw to it. Never returns.
+pub async fn claim_payouts(
+    node: ValidatorParts,
     evm: EvmReader,
-    transactions: TxManager,
-    l1: watch::Receiver<L1View>,
-    min_poll_interval: Duration,
+    pay_to: watch::Sender<Option<Address>>,
+) {
+    Payouts { node, evm, claimed: BTreeSet::new(), pay_to }.run().await;
+}
+
+struct Payouts {
+    node: ValidatorParts,
+    evm: EvmReader,
     /// The numbers of the messages that are known to be claimed in a final L1 block.
     claimed: BTreeSet<u64>,
-    /// The posting account, while the validator should withdraw its earnings to it.
-    pub(super) pay_to: watch::Sender<Option<Address>>,
+    pay_to: watch::Sender<Option<Address>>,
 }
 
 impl Payouts {
-    pub(super) fn new(
-        node: &Node,
-        (signer, evm): (Address, EvmReader),
-        transactions: TxManager,
-    ) -> Self {
-        Self {
-            signer,
-            key: node.signer(),
-            store: node.store.clone(),
-            evm,
-            transactions,
-            l1: node.l1.clone(),
-            min_poll_interval: node.config.l1.idle_interval,
-            claimed: BTreeSet::new(),
-            pay_to: watch::Sender::default(),
-        }
-    }
-
-    pub(super) async fn run(mut self) {
+    async fn run(mut self) {
         loop {
-            let view = self.l1.borrow().clone();
+            let view = self.node.l1.borrow().clone();
             let delay = view.bridge.as_ref().map_or(0, |bridge| bridge.delay);
             let pause = Duration::from_secs(delay / POLLS_PER_DELAY).min(MAX_POLL_INTERVAL);
-            let pause = pause.max(self.min_poll_interval);
+            let pause = pause.max(self.node.config.idle_interval);
             let wants_payout = self.step(&view, pause).await.unwrap_or_else(|error| {
                 warn!(error = with_causes(&error), "cannot claim the fee fund's payouts, retrying");
                 false
             });
-            self.pay_to.send_replace(wants_payout.then(|| self.transactions.address()));
+            self.pay_to.send_replace(wants_payout.then(|| self.node.transactions.address()));
             tokio::time::sleep(pause).await;
         }
     }
@@ -101,33 +84,39 @@ impl Payouts {
         let is_usable = |it: &&BridgeView| view.is_up() && view.latest_time >= it.paused_until;
         let head = self.evm.head().number;
         let has_fund = self.evm.account(head, FUND).is_ok_and(|fund| fund.has_code());
-        let Some(bridge) =
-            view.bridge.as_ref().filter(is_usable).filter(|_| has_fund && self.key.is_active())
+        let Some(bridge) = view
+            .bridge
+            .as_ref()
+            .filter(is_usable)
+            .filter(|_| has_fund && self.node.key.is_active())
         else {
             return Ok(false);
         };
-        let is_waiting = self.claim_all(self.signer, view, bridge).await?;
+        let is_waiting = self.claim_all(self.node.signer, view, bridge).await?;
         let surplus_to = self.evm.fee_schedule().at(now_ms() / 1_000).map(|it| it.surplus_to);
         if let Some(to) = surplus_to.filter(|to| !to.is_zero())
             && self.has_turn(view.latest_time / (2 * pause.as_secs().max(1))).await?
         {
             self.claim_all(to, view, bridge).await?;
         }
-        let account = AndeFees::accountsCall { account: self.signer };
+        let account = AndeFees::accountsCall { account: self.node.signer };
         let earned = self.evm.ask(FUND, head, &account)?.earned;
         if is_waiting || bridge.is_closed() || earned == 0 {
             return Ok(false);
         }
         let base_fee = self.evm.ask(FUND, head, &AndeFees::baseFeeCall {})?.to();
-        let balance = self.transactions.client().balance(self.transactions.address()).await?;
+        let balance =
+            self.node.transactions.client().balance(self.node.transactions.address()).await?;
         Ok(is_worth_collecting(earned, base_fee, balance.saturating_to()))
     }
 
     /// The members take turns to claim the surplus, so that they do not all pay for one claim.
     async fn has_turn(&self, turn: u64) -> Result<bool, StoreError> {
-        let Some(set) = self.store.set_at(self.store.latest()).await? else { return Ok(false) };
+        let Some(set) = self.node.store.set_at(self.node.store.latest()).await? else {
+            return Ok(false);
+        };
         let index = turn % set.committee.size() as u64;
-        Ok(set.committee.index_of(self.signer) == Some(index as usize))
+        Ok(set.committee.index_of(self.node.signer) == Some(index as usize))
     }
 
     /// Claims the payouts that the fund lists for an account. Returns whether any was unclaimed.
@@ -137,7 +126,7 @@ impl Payouts {
         view: &L1View,
         bridge: &BridgeView,
     ) -> Result<bool, PayoutError> {
-        let (client, head) = (self.transactions.client().clone(), self.evm.head().number);
+        let (client, head) = (self.node.transactions.client().clone(), self.evm.head().number);
         let newest = AndeFees::payoutsCall { account, limit: U256::from(CHECKED_PAYOUTS) };
         let (payouts, mut was_unclaimed) = (self.evm.ask(FUND, head, &newest)?, false);
         for payout in &payouts {
@@ -194,7 +183,7 @@ impl Payouts {
     }
 
     async fn send(&self, bridge: &BridgeView, purpose: &str, input: Bytes) -> Result<(), TxError> {
-        match self.transactions.send(purpose, &TxRequest::call(bridge.address, input)).await {
+        match self.node.transactions.send(purpose, &TxRequest::call(bridge.address, input)).await {
             Ok(outcome) if outcome.status == TxStatus::Succeeded => {
                 info!(purpose, "claimed a payout of the fee fund")
             }

@@ -5,30 +5,20 @@
 //! responds without the report, the node waits a little longer, so a false confirmation changes
 //! nothing and a false denial only delays the report.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use alloy_primitives::{Address, B256};
 use ande_batcher::ReportReader;
 use ande_clock::now_ms;
 use ande_execution::{EvmReader, FeeReport, NextFees};
 use ande_fees::{Cursor, Report, report_hash};
-use ande_l1::L1View;
-use ande_peer::PeerClient;
 use ande_primitives::{EpochSet, with_causes};
 use ande_sequencer::NextReports;
-use ande_store::Store;
 use futures::future::join_all;
 use tokio::sync::watch;
 use tracing::{debug, warn};
 
-use super::{
-    Node,
-    chain::ChainServices,
-    forced_watch::{self, hello_of},
-};
+use crate::parts::ValidatorParts;
 
 /// Maximum number of reports that this node votes for at a time.
 const MAX_KNOWN: usize = 8;
@@ -38,19 +28,24 @@ const MAX_REREAD_DELAY: Duration = Duration::from_secs(300);
 /// Maximum delay between two polls of the other validators.
 const MAX_POLL_DELAY: Duration = Duration::from_secs(10);
 
-/// Keeps the [`NextReports`] of a validator current.
-pub(super) struct ReportWatch {
-    signer: Address,
-    store: Store,
+/// Keeps the [`NextReports`] of a validator current. `pay_to` is the L1 account to which the validator
+/// wants its earnings sent now, if any. Never returns.
+pub async fn watch_fee_reports(
+    node: ValidatorParts,
     evm: EvmReader,
     reader: ReportReader,
-    client: Arc<PeerClient>,
-    l1: watch::Receiver<L1View>,
-    /// The L1 account to which this validator wants its earnings sent now, if any.
     pay_to: watch::Receiver<Option<Address>>,
     reports: watch::Sender<NextReports>,
-    settling: Duration,
-    pause: Duration,
+) {
+    ReportWatch { node, evm, reader, pay_to, reports }.run().await;
+}
+
+struct ReportWatch {
+    node: ValidatorParts,
+    evm: EvmReader,
+    reader: ReportReader,
+    pay_to: watch::Receiver<Option<Address>>,
+    reports: watch::Sender<NextReports>,
 }
 
 /// The progress of the report after one cursor.
@@ -74,31 +69,10 @@ impl Pending {
 }
 
 impl ReportWatch {
-    pub(super) fn new(
-        node: &Node,
-        chain: &ChainServices,
-        (signer, evm): (Address, EvmReader),
-        reader: ReportReader,
-        pay_to: watch::Receiver<Option<Address>>,
-    ) -> Self {
-        Self {
-            signer,
-            store: node.store.clone(),
-            evm,
-            reader,
-            client: node.peer_client.clone(),
-            l1: node.l1.clone(),
-            pay_to,
-            reports: chain.reports.clone(),
-            settling: forced_watch::settling(&node.config.l1),
-            pause: node.config.l1.poll_interval / 2,
-        }
-    }
-
-    pub(super) async fn run(self) {
+    async fn run(self) {
         let mut pending = Pending::after(Cursor::default());
         loop {
-            tokio::time::sleep(self.pause).await;
+            tokio::time::sleep(self.node.config.poll_interval / 2).await;
             let Ok(fees) = self.evm.next_fees(now_ms() / 1_000) else { continue };
             let cursor = fees.map(|fees| fees.fund.cursor).unwrap_or_default();
             if cursor != pending.cursor || fees.is_none() && pending.since.is_some() {
@@ -108,9 +82,10 @@ impl ReportWatch {
             let Some(fees) = fees else { continue };
             self.read(&fees, &mut pending).await;
             if pending.since.is_some() && Instant::now() >= pending.poll_at {
-                let confirmed = self.confirmed(pending.age() >= self.settling).await;
+                let confirmed =
+                    self.confirmed(pending.age() >= self.node.config.propagation_time()).await;
                 let (payee, pay_to) =
-                    self.pay_to.borrow().map(|to| (self.signer, to)).unwrap_or_default();
+                    self.pay_to.borrow().map(|to| (self.node.signer, to)).unwrap_or_default();
                 let confirmed = confirmed.map(|report| FeeReport { report, payee, pay_to });
                 self.reports.send_modify(|reports| reports.confirmed = confirmed);
                 pending.poll_at = Instant::now() + (pending.age() / 4).min(MAX_POLL_DELAY);
@@ -121,7 +96,7 @@ impl ReportWatch {
     /// Reads the report when its range has become final, and again while it stays out of the chain:
     /// an endpoint may have given a wrong response, or the report may have become late.
     async fn read(&self, fees: &NextFees, pending: &mut Pending) {
-        let (view, params) = (self.l1.borrow().clone(), &fees.pricing.params);
+        let (view, params) = (self.node.l1.borrow().clone(), &fees.pricing.params);
         let Some(first) = ReportReader::first_block(params, &pending.cursor, &view) else { return };
         if !view.is_up()
             || pending.read.is_some_and(|(known, at)| known == first && Instant::now() < at)
@@ -150,30 +125,31 @@ impl ReportWatch {
     /// Returns the newest known report that the other validators have confirmed.
     async fn confirmed(&self, has_settled: bool) -> Option<Report> {
         let known = self.reports.borrow().known.clone();
-        let set = self.store.set_at(self.store.latest().next()).await.ok()??;
-        set.committee.index_of(self.signer).filter(|_| !known.is_empty())?;
+        let set = self.node.store.set_at(self.node.store.latest().next()).await.ok()??;
+        set.committee.index_of(self.node.signer).filter(|_| !known.is_empty())?;
         let own: Vec<B256> = known.iter().map(report_hash).collect();
         let own = &own;
-        let answers = set.committee.members().iter().map(|member| async move {
-            if member.signer == self.signer {
+        let responses = set.committee.members().iter().map(|member| async move {
+            if member.signer == self.node.signer {
                 return Some(own.clone());
             }
-            hello_of(member, &self.client, &self.l1).await.map(|hello| hello.reports)
+            self.node.hello(member).await.map(|hello| hello.reports)
         });
-        let answers = join_all(answers).await;
-        let index = own.iter().position(|hash| is_confirmed(hash, &set, &answers, has_settled))?;
+        let responses = join_all(responses).await;
+        let index =
+            own.iter().position(|hash| is_confirmed(hash, &set, &responses, has_settled))?;
         known.into_iter().nth(index)
     }
 }
 
-/// `answers` has the report hashes of each member, or `None` for one that did not respond.
+/// `responses` has the report hashes of each member, or `None` for one that did not respond.
 fn is_confirmed(
     hash: &B256,
     set: &EpochSet,
-    answers: &[Option<Vec<B256>>],
+    responses: &[Option<Vec<B256>>],
     has_settled: bool,
 ) -> bool {
-    let members = set.committee.members().iter().zip(answers);
+    let members = set.committee.members().iter().zip(responses);
     let votes =
         members.filter_map(|(member, known)| Some((member.weight, known.as_ref()?.contains(hash))));
     let weight = votes.clone().filter(|(_, has)| *has).map(|(weight, _)| weight).sum();
@@ -204,8 +180,9 @@ mod tests {
         };
         let hash = B256::repeat_byte(1);
         let (has, lacks) = (|| Some(vec![hash]), || Some(vec![B256::ZERO]));
-        let confirmed =
-            |answers: [_; 4]| [false, true].map(|late| is_confirmed(&hash, &set, &answers, late));
+        let confirmed = |responses: [_; 4]| {
+            [false, true].map(|late| is_confirmed(&hash, &set, &responses, late))
+        };
         assert_eq!(confirmed([has(), has(), has(), None]), [true, true]);
         assert_eq!(confirmed([has(), has(), has(), lacks()]), [false, true]);
         assert_eq!(confirmed([has(), has(), None, lacks()]), [false, false]);

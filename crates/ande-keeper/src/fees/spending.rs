@@ -12,11 +12,10 @@ use ande_l1::{L1View, TxManager};
 use ande_primitives::with_causes;
 use ande_rpc::{Finances, Poster, needs_fund, runway_days};
 use ande_store::Store;
-use futures::FutureExt as _;
 use tokio::sync::watch;
 use tracing::warn;
 
-use super::{Node, daily_rate::DailyRate, services::Services};
+use super::daily_rate::DailyRate;
 
 const INTERVAL: Duration = Duration::from_secs(30);
 /// An unfunded account is read more often, so that a top-up shows soon.
@@ -71,23 +70,8 @@ fn key(account: Address) -> String {
     format!("spending:{account}")
 }
 
-/// Starts to sample the L1 balance of the posting key.
-pub(super) fn watch_poster(node: &Node, transactions: TxManager, services: &mut Services) {
-    let sampling =
-        sample_poster(node.store.clone(), transactions, node.l1.clone(), node.finances.clone());
-    let sampling = node.stop.clone().run_until_cancelled_owned(sampling);
-    services.spawn_steady("posting account", sampling.map(drop));
-}
-
-/// Starts to sample the fee fund, if the genesis file schedules fees.
-pub(super) fn watch_fund(node: &Node, evm: Option<EvmReader>, services: &mut Services) {
-    let Some(evm) = evm.filter(|evm| evm.fee_schedule().enabled().next().is_some()) else { return };
-    let sampling = sample_fund(node.store.clone(), evm, node.finances.clone());
-    let sampling = node.stop.clone().run_until_cancelled_owned(sampling);
-    services.spawn_steady("fee fund", sampling.map(drop));
-}
-
-async fn sample_poster(
+/// Publishes the L1 balance and the spending of the posting key. Never returns.
+pub async fn sample_posting_account(
     store: Store,
     transactions: TxManager,
     mut l1: watch::Receiver<L1View>,
@@ -119,7 +103,8 @@ async fn sample_poster(
     }
 }
 
-async fn sample_fund(store: Store, evm: EvmReader, finances: watch::Sender<Finances>) {
+/// Publishes the daily loss of the fee fund. Never returns.
+pub async fn sample_fee_fund(store: Store, evm: EvmReader, finances: watch::Sender<Finances>) {
     let mut meter = Meter::load(&store, FUND).await;
     for count in 0_u64.. {
         let (head, before) = (evm.head(), meter.clone());

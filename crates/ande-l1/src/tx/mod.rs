@@ -1,4 +1,4 @@
-//! Settlement transactions of one key: journaled before they are sent, never lost, never repeated.
+//! L1 transactions of one key: journaled before they are sent, never lost, never repeated.
 
 mod draft;
 mod error;
@@ -7,7 +7,9 @@ mod funding;
 mod key;
 mod manager;
 mod offer;
+mod refund_tag;
 mod request;
+mod retry;
 mod send;
 mod turn;
 mod watch;
@@ -18,6 +20,8 @@ pub use error::TxError;
 pub use fees::{FeePolicy, Fees, MIN_BLOB_FEE, Prices};
 pub use key::TxKey;
 pub use manager::{TxConfig, TxManager};
+pub use refund_tag::{RefundTag, split_refund_tag};
 pub use request::{TxOutcome, TxRequest, TxStatus, spare_gas};
+pub use retry::RetryPause;
 pub use send::{Broadcast, classify as classify_refusal};
 pub use turn::{Queued, TxTurn};

@@ -1,27 +1,25 @@
-//! Starts the services of a chain with L1: the batcher, and the watchers of the bridge, the forced
-//! queue, hard forks and eras.
+//! Starts the services of a chain with L1: the batcher and the keeper, and through other modules the
+//! bridge's services and the validator's watchers.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
-use alloy_primitives::Address;
 use ande_batcher::{
-    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, ReportReader,
-    follow_cut_rules,
+    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
 };
+use ande_bridge::{FraudAlarm, is_held};
 use ande_config::data_layer;
-use ande_execution::EvmReader;
-use ande_l1::{BlobSource, TxConfig, TxKey, TxManager};
+use ande_keeper::{Keeper, sample_posting_account};
+use ande_l1::{BlobSource, L1Reader, MaintenanceSender, TxConfig, TxKey, TxManager};
 use ande_membership::{watch_departure, watch_era};
 use ande_peer::PeerClient;
 use ande_preflight::check_posting_key;
 use ande_rpc::{AttestationSource, Draining};
-use ande_sync::is_held;
-use futures::FutureExt as _;
+use ande_sync::follow_fork_contract;
+use futures::{TryFutureExt as _, future::OptionFuture};
+use tokio_util::sync::CancellationToken;
 
 use super::{
-    Node, attester::Attester, attester_watch::AttesterWatch, bridge_watch::BridgeWatch,
-    chain::ChainServices, forced_watch::ForcedWatch, fork_contract, fraud_alarm::FraudAlarm,
-    l1::Settlement, payouts::Payouts, report_watch::ReportWatch, services::Services, spending,
+    Node, bridge, chain::ChainServices, l1::Settlement, services::Services, validator_duties,
     voting_key::VotingKey,
 };
 use crate::error::NodeError;
@@ -83,14 +81,15 @@ pub(super) async fn start(
     };
     let voting_key = voting_key.map(manager);
     if voting_key.is_some() {
-        let check = check_posting_key(client.by_majority(), config.l1.consensus, keys.poster.address());
+        let check =
+            check_posting_key(client.by_majority(), config.l1.consensus, keys.poster.address());
         let check = node.stop.clone().run_until_cancelled_owned(check);
         services.spawn("posting key check", async { check.await.map_or(Ok(()), Err) });
     }
     // A node that `rewind` has pinned never votes again, so it must not signal to the contracts.
     let is_held = is_held(&config.data_dir);
     if !is_held {
-        fork_contract::start(node, chain, transactions.clone(), services)?;
+        start_fork_reader(node, chain, services)?;
     }
     let voter = keys.signer().filter(|_| node.signer.is_some() && !is_held);
     if let Some(signer) = voter {
@@ -103,13 +102,26 @@ pub(super) async fn start(
         let bytes = config.batcher.max_request_bytes();
         let probes = client.clone().watch_size_limits(bytes, node.stop.clone());
         services.spawn_steady("L1 size limits", probes);
-        spending::watch_poster(node, transactions.clone(), services);
+        let sampling = sample_posting_account(
+            store.clone(),
+            transactions.clone(),
+            node.l1.clone(),
+            node.finances.clone(),
+        );
+        services.spawn_until_stop("posting account", sampling);
     }
-    if let Some(signer) = voter {
-        super::tips::start(node, chain, (client.clone(), signer), services);
-        let reader = ReportReader::new(&client, ledger.clone(), config.l1.consensus);
-        start_fees(node, chain, signer, reader, transactions.clone(), services);
-    }
+    validator_duties::start(node, chain, &transactions, &ledger, voter.is_some(), services);
+    let keeper = posts.then(|| {
+        let sender = MaintenanceSender {
+            validator: node.signer().address(),
+            store: store.clone(),
+            transactions: transactions.clone(),
+            voting_key: voting_key.clone(),
+            consensus: config.l1.consensus,
+            takeover: config.batcher.takeover,
+        };
+        Keeper::new(sender, node.signer(), node.l1.clone(), node.metrics.clone())
+    });
     let batcher = Batcher::new(
         BatcherConfig { enabled: posts, ..config.batcher },
         BatcherParts {
@@ -122,7 +134,6 @@ pub(super) async fn start(
             blobs: BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?,
             pace,
             layer,
-            consensus: config.l1.consensus,
             view: node.l1.clone(),
             metrics: node.metrics.clone(),
         },
@@ -136,59 +147,53 @@ pub(super) async fn start(
     services.spawn("deployment check", async move {
         check.await.unwrap_or(Err(NodeError::Service("deployment check")))
     });
-    if let Some(watch) = ForcedWatch::of(node, chain) {
-        services.spawn_steady("forced queue", watch.run(node.stop.clone()));
-    }
-    let alarm = FraudAlarm::of(node, draining);
-    let start = store.forced_start().await?;
-    let watch =
-        chain.execution.reader().and_then(|evm| BridgeWatch::of(node, evm, alarm.clone(), start));
-    let has_bridge = watch.is_some();
-    if let Some(watch) = watch {
-        services.spawn_steady("bridge watch", watch.run(node.stop.clone()));
-    }
-    if has_bridge && voter.is_some() {
-        services.spawn_steady("attester watch", AttesterWatch::of(node).run(node.stop.clone()));
-    }
-    let attester = Attester::of(node, chain, &client, alarm.clone());
-    if let Some(attester) = attester.clone() {
-        services.spawn_steady("attester", attester.run(node.stop.clone()));
-    }
-    let stop = node.stop.clone();
-    services.spawn("batcher", async move {
-        match batcher.run(stop.child_token()).await {
-            Err(error @ BatcherError::Diverged { .. }) if has_bridge => {
-                alarm.raise(&format!("forged batch: {error}"));
-                stop.cancelled().await;
-                Ok(())
-            }
-            ended => ended,
-        }
-    });
+    let (alarm, attester) =
+        bridge::start(node, chain, &client, draining, voter.is_some(), services).await?;
+    let (tick, stop) = (config.batcher.tick(), node.stop.clone());
+    services.spawn("batcher", run_batcher(batcher, keeper, tick, alarm, stop));
     if !is_held {
         let era = watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
         services.spawn_era_watch("era", era);
     }
-    Ok(Signers { checkpoints: Some(checkpoints), attester: attester.map(|it| it as _) })
+    Ok(Signers { checkpoints: Some(checkpoints), attester })
 }
 
-/// Starts a validator's services for fees, if the genesis file schedules any.
-fn start_fees(
+/// Runs the batcher and the keeper until `stop`. Both end when one fails, so that a node whose chain
+/// contradicts L1 sends no further maintenance call. `alarm` is present on a chain with a bridge.
+async fn run_batcher(
+    batcher: Batcher,
+    keeper: Option<Keeper>,
+    tick: Duration,
+    alarm: Option<FraudAlarm>,
+    stop: CancellationToken,
+) -> Result<(), NodeError> {
+    let keeper = OptionFuture::from(keeper.map(|keeper| keeper.run(tick, stop.clone())));
+    let keeper = async { Ok::<_, NodeError>(keeper.await.transpose()?) };
+    let ended = tokio::try_join!(batcher.run(stop.clone()).err_into(), keeper);
+    match (ended, alarm) {
+        (Err(NodeError::Batcher(error @ BatcherError::Diverged { .. })), Some(alarm)) => {
+            alarm.raise(&format!("forged batch: {error}"));
+            stop.cancelled().await;
+            Ok(())
+        }
+        (ended, _) => ended.map(drop),
+    }
+}
+
+/// Starts to read the fork contract, if the genesis names one.
+fn start_fork_reader(
     node: &Node,
     chain: &ChainServices,
-    signer: Address,
-    reader: ReportReader,
-    transactions: TxManager,
     services: &mut Services,
-) {
-    let has_fees = |evm: &EvmReader| evm.fee_schedule().enabled().next().is_some();
-    let Some(evm) = chain.execution.reader().filter(has_fees) else { return };
-    let payouts = Payouts::new(node, (signer, evm.clone()), transactions);
-    let watch = ReportWatch::new(node, chain, (signer, evm), reader, payouts.pay_to.subscribe());
-    let watching = node.stop.clone().run_until_cancelled_owned(watch.run());
-    services.spawn_steady("fee reports", watching.map(drop));
-    if node.config.batcher.enabled {
-        let claiming = node.stop.clone().run_until_cancelled_owned(payouts.run());
-        services.spawn_steady("fee payouts", claiming.map(drop));
-    }
+) -> Result<(), NodeError> {
+    let (Some(_), Some(evm)) = (chain.execution.forks.contract, chain.execution.reader()) else {
+        return Ok(());
+    };
+    let Node { config, store, l1, stop, .. } = node;
+    let (reader, pause) = (L1Reader::connect(config.l1.clone())?, config.l1.idle_interval);
+    let following =
+        follow_fork_contract(reader, l1.clone(), pause, store.clone(), evm, chain.forks.clone());
+    let following = stop.clone().run_until_cancelled_owned(following);
+    services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
+    Ok(())
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use alloy_primitives::Address;
 use ande_config::{Genesis, NodeConfig};
 use ande_consensus_api::{BatchRoom, View};
-use ande_execution::MIN_CLIENT_BLOCK_TIME;
+use ande_execution::{EvmReader, MIN_CLIENT_BLOCK_TIME};
 use ande_forks::{Fork, ForkOutlook};
 use ande_primitives::MAX_COMMITTEE;
 use ande_sequencer::{
@@ -19,7 +19,7 @@ use ande_sync::{
 use ande_txpool::{Pool, PoolLimits};
 use tokio::sync::watch;
 
-use super::{Node, forced_watch, fork_watch};
+use super::Node;
 use crate::error::NodeError;
 
 pub(super) struct ChainServices {
@@ -39,6 +39,13 @@ pub(super) struct ChainServices {
     pub(super) fee_recipient: watch::Sender<Option<Address>>,
     /// The capacity that is left in the next batch.
     pub(super) batch_room: watch::Sender<Option<BatchRoom>>,
+}
+
+impl ChainServices {
+    /// Returns the EVM if the genesis file schedules fees.
+    pub(super) fn evm_with_fees(&self) -> Option<EvmReader> {
+        self.execution.reader().filter(|evm| evm.fee_schedule().enabled().next().is_some())
+    }
 }
 
 /// Opens the executor, the mempool and the chain.
@@ -89,7 +96,7 @@ pub(super) async fn open(
         );
     }
     let forks = watch::Sender::new(execution.forks.clone());
-    let outlook = watch::Sender::new(fork_watch::outlook(&execution.forks, u64::MAX, None, &[]));
+    let outlook = watch::Sender::new(execution.forks.outlook(u64::MAX, None, &[]));
     let shared_forced = watch::Sender::new(0);
     let (batch_room, reports) = (watch::Sender::default(), watch::Sender::default());
     let chain = Chain::open(ChainParts {
@@ -140,7 +147,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         // Some node of the cluster may have an external execution client.
         own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
         audits_forced: config.attester.is_some(),
-        forced_settling: forced_watch::settling(&config.l1),
+        forced_settling: config.l1.propagation_time(),
         ..SequencerConfig::new(config.chain.l2_chain_id)
     }
 }

@@ -53,7 +53,8 @@ impl Settlement {
             let (reader, config, stop) = (reader.clone(), config.clone(), stop.clone());
             async move {
                 if has_sets {
-                    let verified = verify_deployment(&reader, &config, read_to, genesis_hash, &stop);
+                    let verified =
+                        verify_deployment(&reader, &config, read_to, genesis_hash, &stop);
                     stop.run_until_cancelled(verified).await.transpose()?;
                 }
                 stop.cancelled().await;

@@ -1,43 +1,35 @@
 //! Assembles a node, runs it, and shuts it down in order.
 
 mod acceptances;
-mod attester;
-mod attester_watch;
 mod batches;
-mod bridge_watch;
+mod bridge;
 mod chain;
 mod consensus;
-mod daily_rate;
 mod follower;
-mod forced_watch;
-mod fork_contract;
-mod fork_watch;
-mod fraud_alarm;
 mod index;
 mod keys;
 mod l1;
 mod listeners;
 mod observe;
-mod payouts;
 mod peer_service;
-mod report_watch;
 mod servers;
 mod services;
 mod share_links;
 mod shutdown;
 mod slashing_protection;
-mod spending;
 mod standby;
 mod storage;
-mod tips;
 mod tx_relay;
+mod validator_duties;
 mod voting_key;
 
 use std::{sync::Arc, time::Duration};
 
+use ande_bridge::{AttesterHistory, is_held};
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
 use ande_consensus_api::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
+use ande_keeper::sample_fee_fund;
 use ande_keys::without_secrets;
 use ande_l1::L1View;
 use ande_membership::{
@@ -50,7 +42,7 @@ use ande_rpc::Finances;
 use ande_sequencer::PeerDirectory;
 use ande_signing::SignerState;
 use ande_store::Store;
-use ande_sync::{LastFailure, data_dir::remove_wal, is_held, pruner};
+use ande_sync::{ForkWatch, LastFailure, data_dir::remove_wal, pruner};
 use ande_telemetry::{Metrics, init_tracing};
 use bytes::Bytes;
 use tokio::sync::{mpsc, watch};
@@ -59,7 +51,6 @@ use tracing::{error, info, warn};
 
 use self::{
     chain::ChainServices,
-    fork_watch::ForkWatch,
     l1::Settlement,
     listeners::Listeners,
     observe::{Observed, observe},
@@ -157,7 +148,7 @@ async fn assemble(
     }
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
-    attester::check_history(config.attester.as_ref(), &storage.store).await?;
+    AttesterHistory(&storage.store).check(config.attester.as_ref()).await?;
     let validators =
         Validators::open(&config, &keys, &genesis, &mut storage, &mut services, &stop).await?;
     let (shares, handed) = mpsc::channel(SHARE_QUEUE_CAPACITY);
@@ -209,8 +200,24 @@ fn start_steady(
     let stop = &node.stop;
     let observed = Observed::of(node, chain, view);
     services.spawn_steady("observer", observe(observed, stop.clone()));
-    services.spawn_steady("forks", ForkWatch::of(node, chain).run(stop.clone()));
-    spending::watch_fund(node, chain.execution.reader(), services);
+    let forks = ForkWatch {
+        name: node.config.name.clone(),
+        signer: node.keys.signer(),
+        store: node.store.clone(),
+        evm: chain.execution.reader(),
+        forks: chain.forks.subscribe(),
+        l1: node.l1.clone(),
+        book: node.directory.book(),
+        outlook: chain.outlook.clone(),
+        metrics: node.metrics.clone(),
+    };
+    services.spawn_steady("forks", forks.run(stop.clone()));
+    if let Some(evm) = chain.evm_with_fees() {
+        services.spawn_until_stop(
+            "fee fund",
+            sample_fee_fund(node.store.clone(), evm, node.finances.clone()),
+        );
+    }
     if let (Some(retention), ExecutorConfig::Evm { blocks, .. }) =
         (chain.execution.retention(&node.config, &node.store), &node.config.chain.executor)
     {
@@ -219,7 +226,7 @@ fn start_steady(
     }
     let directory = node.directory.clone();
     if node.signer.is_none() {
-        // Who names its sources speaks to nobody else.
+        // A follower with configured sources contacts no other node.
         let greets = node.config.follow_sources.is_empty();
         services
             .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));

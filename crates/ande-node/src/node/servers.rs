@@ -106,7 +106,10 @@ fn ops_access(config: &NodeConfig) -> Result<OpsAccess, NodeError> {
         Some(_) => configured_admin_token(config)?,
         None => own_admin_token(&config.own_admin_token_file())
             .inspect_err(|error| {
-                tracing::warn!(error = with_causes(error), "no admin token: rejecting all admin_* calls");
+                tracing::warn!(
+                    error = with_causes(error),
+                    "no admin token: rejecting all admin_* calls"
+                );
             })
             .ok(),
     };

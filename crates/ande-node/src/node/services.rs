@@ -45,6 +45,16 @@ impl Services {
         });
     }
 
+    /// Starts a service that handles its own errors, and is cancelled when the node stops.
+    pub(super) fn spawn_until_stop(
+        &mut self,
+        name: &'static str,
+        service: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let service = self.stop.clone().run_until_cancelled_owned(service);
+        self.spawn_steady(name, async { service.await.unwrap_or(()) });
+    }
+
     /// Starts a watcher that restarts the node when it returns an era.
     pub(super) fn spawn_era_watch(
         &mut self,

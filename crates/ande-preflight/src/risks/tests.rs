@@ -12,10 +12,7 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::*;
-use crate::{
-    error::PreflightError,
-    deployment::check_risks, fees,
-};
+use crate::{deployment::check_risks, error::PreflightError, fees};
 
 const BILLION: u64 = 1_000_000_000;
 /// A Unix time that no test reaches.

@@ -5,6 +5,7 @@ mod snapshot;
 use std::io;
 
 use ande_batcher::BatcherError;
+use ande_bridge::BridgeError;
 use ande_config::{GenesisFileError, data_layer::OpenError};
 use ande_execution::{ExecutionError, state::StateError};
 use ande_keys::KeyFileError;
@@ -155,4 +156,15 @@ pub enum SyncError {
     /// A background task panicked or ended early.
     #[error("{0} ended unexpectedly; see the log")]
     Task(&'static str),
+}
+
+impl From<BridgeError> for SyncError {
+    fn from(error: BridgeError) -> Self {
+        match error {
+            BridgeError::Store(error) => Self::Store(error),
+            BridgeError::L1(error) => Self::L1(error),
+            BridgeError::Execution(error) => Self::Execution(error),
+            BridgeError::Task(name) => Self::Task(name),
+        }
+    }
 }

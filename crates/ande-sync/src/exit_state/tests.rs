@@ -9,6 +9,7 @@ use alloy::{
     sol_types::SolCall,
 };
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
+use ande_bridge::ExitRetention;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig, usable};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{Attributes, BridgeLink, EvmReader, GATE};
@@ -25,7 +26,7 @@ use ande_sequencer::SenderCache;
 use ande_store::Store;
 use serde_json::{Value, json};
 
-use super::*;
+use super::{ExitState, ExitStateError};
 use crate::execution::{self, Execution};
 
 const BRIDGE: Address = Address::repeat_byte(0xb0);

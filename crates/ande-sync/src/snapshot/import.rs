@@ -8,6 +8,7 @@ use std::{
     time::Duration,
 };
 
+use ande_bridge::ExitRetention;
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::Executor;
 use ande_keys::FileError;
@@ -21,7 +22,6 @@ use crate::{
     draft_dir::{check_vacant, draft_of, publish},
     error::{Refusal, SnapshotError, SyncError},
     execution,
-    exit::ExitRetention,
     links::Links,
     snapshot::{
         format::SnapshotReader,

@@ -13,8 +13,10 @@ use ande_batcher::{
 };
 use ande_celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support::LocalNode};
 use ande_consensus_api::{BatchRoom, ConsensusSigner, DataLayer};
+use ande_keeper::Keeper;
 use ande_l1::{
-    BlobForm, BlobSource, FeePolicy, Finality, L1Reader, L1View, TxConfig, TxManager,
+    BlobForm, BlobSource, FeePolicy, Finality, L1Reader, L1View, MaintenanceSender, TxConfig,
+    TxManager,
     test_support::{
         GENESIS, L1_CHAIN_ID, L2_CHAIN_ID, Liar, Plan, TestL1, TestValidator, eventually,
     },
@@ -30,6 +32,7 @@ use ande_slashing_protection::GuardedSigner;
 use ande_store::{BatchRow, BatchState, ChainIdentity, Store};
 use ande_telemetry::Metrics;
 use async_trait::async_trait;
+use futures::future::OptionFuture;
 use tokio::{sync::watch, task::JoinHandle};
 use tokio_util::sync::CancellationToken;
 
@@ -333,6 +336,18 @@ impl Node {
         let transactions = manager(self.poster.as_ref().unwrap_or(&self.validator.key));
         let voting_key = self.poster.as_ref().map(|_| manager(&self.validator.key));
         let metrics = Metrics::new();
+        let sender = MaintenanceSender {
+            validator: signer.address(),
+            store: store.clone(),
+            transactions: transactions.clone(),
+            voting_key: voting_key.clone(),
+            consensus: l1.consensus,
+            takeover: self.config.takeover,
+        };
+        let keeper = self.config.enabled.then(|| {
+            let keeper = Keeper::new(sender, signer.clone(), view.clone(), metrics.clone());
+            keeper.run(self.config.tick(), shutdown.clone())
+        });
         let batcher = Batcher::new(
             self.config,
             BatcherParts {
@@ -355,12 +370,19 @@ impl Node {
                 voting_key,
                 pace,
                 layer,
-                consensus: l1.consensus,
                 view: view.clone(),
                 metrics: metrics.clone(),
             },
         );
-        let batcher = tokio::spawn(batcher.run(shutdown.clone()));
+        let batcher = batcher.run(shutdown.clone());
+        // As in a node, the keeper ends with the batcher.
+        let batcher = tokio::spawn(async {
+            let keeper = async {
+                OptionFuture::from(keeper).await.transpose().unwrap();
+                Ok(())
+            };
+            tokio::try_join!(batcher, keeper).map(drop)
+        });
         self.running = Some(Running {
             store,
             ledger,
