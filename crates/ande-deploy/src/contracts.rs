@@ -1,12 +1,13 @@
-//! The creation code and the interfaces of the contracts that only `ande network` deploys.
+//! The creation code and the interfaces of the contracts of the production profile that have no
+//! bindings.
 
 use alloy::{primitives::Bytes, sol};
 use eyre::{Context as _, Result};
 
 /// A contract's name and its creation code in hex, as `cargo xtask gen` writes it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Code {
-    pub(super) name: &'static str,
+pub(crate) struct Code {
+    pub(crate) name: &'static str,
     hex: &'static str,
 }
 
@@ -14,19 +15,19 @@ macro_rules! code {
     ($name:literal) => {
         Code {
             name: $name,
-            hex: include_str!(concat!("../../../../ande-contracts/code/", $name, ".hex")),
+            hex: include_str!(concat!("../../ande-contracts/code/", $name, ".hex")),
         }
     };
 }
 
-pub(super) const TIMELOCK: Code = code!("AndeTimelock");
-pub(super) const STAKE_TOKEN: Code = code!("AndeStakeToken");
-pub(super) const CONSENSUS: Code = code!("AndeConsensusMainnet");
-pub(super) const EXTENSION: Code = code!("ConsensusExtension");
-pub(super) const DUTIES: Code = code!("ConsensusDuties");
+pub(crate) const TIMELOCK: Code = code!("AndeTimelock");
+pub(crate) const STAKE_TOKEN: Code = code!("AndeStakeToken");
+pub(crate) const CONSENSUS: Code = code!("AndeConsensusMainnet");
+pub(crate) const EXTENSION: Code = code!("ConsensusExtension");
+pub(crate) const DUTIES: Code = code!("ConsensusDuties");
 
 impl Code {
-    pub(super) fn bytes(self) -> Result<Bytes> {
+    pub(crate) fn bytes(self) -> Result<Bytes> {
         self.hex
             .trim_end()
             .parse()

@@ -1,88 +1,29 @@
-//! Adds the gate to a new chain's genesis, and deploys the bridge, its token factory, the
-//! rewards and the recipient of the fee surplus on a local L1.
+//! Adds the rollup's end of the bridge to the genesis of a new chain.
 
-use std::path::Path;
-
-use alloy::primitives::{Address, B256, Bytes, U256};
-use ande_client::amount::wei;
-use ande_contracts::{
-    AndeBridge, AndeConsensus, AndeGate, AndeRewards, AndeSurplus, AndeTokenFactory,
-    CREATE2_FACTORY, CREATE2_FACTORY_CODE,
-};
-use ande_deploy::genesis::{edit_genesis, editable, read_genesis};
-use ande_execution::{BridgeLink, GATE};
-use eyre::{Context as _, ContextCompat as _, Result};
-use serde::{Deserialize, Serialize};
+use alloy::primitives::Bytes;
+use ande_contracts::{AndeGate, CREATE2_FACTORY, CREATE2_FACTORY_CODE};
+use ande_execution::BridgeLink;
+use eyre::{ContextCompat as _, Result};
 use serde_json::{Map, Value, json};
 
-use crate::{
-    account::Account, anvil::BANK_KEY, contracts::STEPS, deployment::Deployment, testnet::Testnet,
-};
+use crate::{fees::Fees, genesis::editable};
 
-/// Seconds between the record of a withdrawal and its claim.
-const DELAY: u64 = 20;
-/// Number of attesters of a new devnet or testnet.
-pub(crate) const ATTESTERS: usize = 3;
-
-/// Nonces of the bank's transactions. The first three must stay as v0.2.0 had them, because the
-/// addresses of stored chains follow from them.
-const BRIDGE_STEP: u64 = STEPS;
-const REWARDS_STEP: u64 = STEPS + 1;
-const GUARDIAN_STEP: u64 = STEPS + 2;
-const FACTORY_STEP: u64 = STEPS + 3;
-const SURPLUS_STEP: u64 = STEPS + 4;
-
-/// Addresses of the bridge and rewards contracts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct BridgeContracts {
-    /// `AndeBridge`, on the L1.
-    pub bridge: Address,
-    /// `AndeGate`, on the rollup.
-    pub gate: Address,
-    /// `AndeRewards`, on the L1.
-    pub rewards: Address,
-    /// `AndeTokenFactory`, on the L1. A bridge of v0.2.0 has none.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub token_factory: Option<Address>,
-    /// `AndeSurplus`, on the L1, if the genesis sends the fee fund's surplus there.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub surplus: Option<Address>,
-}
-
-impl BridgeContracts {
-    /// Returns the addresses for the local chain in `dir`, if its genesis has the gate.
-    ///
-    /// # Errors
-    /// The chain's files cannot be read.
-    pub fn of(dir: &Path) -> Result<Option<Self>> {
-        if !has_gate(dir)? {
-            return Ok(None);
-        }
-        // Attesters and the token factory came with the same release.
-        let has_attesters = Deployment::load(dir)?.is_some_and(|it| !it.ports.attesters.is_empty())
-            || Testnet::load(dir)?.is_some_and(|it| !it.attesters.is_empty());
-        Ok(Some(Self {
-            bridge: created_at(BRIDGE_STEP)?,
-            gate: GATE,
-            rewards: created_at(REWARDS_STEP)?,
-            token_factory: has_attesters.then_some(created_at(FACTORY_STEP)?),
-            surplus: names_surplus(dir)?.then_some(local_surplus()?),
-        }))
+/// Completes the text of a genesis file with the gate of `link` and with a fee policy. `schedule`
+/// becomes `config.fees` under [`Fees::L1`].
+///
+/// # Errors
+/// See [`with_gate`] and [`Fees::apply`].
+pub fn with_gate_and_fees(
+    genesis: &str,
+    link: Option<BridgeLink>,
+    fees: Option<Fees>,
+    schedule: &Value,
+) -> Result<String> {
+    let genesis = link.map_or_else(|| Ok(genesis.to_owned()), |link| with_gate(genesis, link))?;
+    match fees {
+        Some(fees) => fees.apply(&genesis, schedule),
+        None => Ok(genesis),
     }
-}
-
-/// Returns the address of the contract that the bank creates with this nonce.
-fn created_at(nonce: u64) -> Result<Address> {
-    Ok(BANK_KEY.parse::<alloy::signers::local::PrivateKeySigner>()?.address().create(nonce))
-}
-
-fn has_gate(dir: &Path) -> Result<bool> {
-    Ok(read_genesis(dir)?.is_some_and(|genesis| genesis.bridge().is_some()))
-}
-
-fn names_surplus(dir: &Path) -> Result<bool> {
-    let (genesis, surplus) = (read_genesis(dir)?, local_surplus()?);
-    Ok(genesis.is_some_and(|it| it.fees().enabled().any(|(_, fees)| fees.surplus_to == surplus)))
 }
 
 /// Adds the gate, the bridge system account and the deterministic deployer to the text of a genesis
@@ -123,74 +64,14 @@ fn add_deployer(alloc: &mut Map<String, Value>) -> Result<()> {
     Ok(())
 }
 
-/// Adds the gate to the genesis in `dir`, and returns the new hash of block 0.
-pub(crate) fn add_gate(dir: &Path, l1_chain_id: u64) -> Result<B256> {
-    let link = BridgeLink { l1_chain_id, bridge: created_at(BRIDGE_STEP)? };
-    edit_genesis(dir, |text| with_gate(text, link))
-}
-
-/// Returns the L1 address that `AndeSurplus` gets on a local network with fees.
-///
-/// # Errors
-/// Never, because the bank's key is a constant.
-pub fn local_surplus() -> Result<Address> {
-    created_at(SURPLUS_STEP)
-}
-
-/// Deploys the contracts that the genesis in `dir` names, with the bank as guardian. `attesters` has
-/// the address and URL of each member of the committee, whose threshold is a simple majority. The
-/// bank's nonce shows which steps an earlier run completed.
-pub(crate) async fn deploy_bridge(
-    dir: &Path,
-    bank: &Account,
-    consensus: Address,
-    attesters: Vec<(Address, String)>,
-) -> Result<()> {
-    if !has_gate(dir)? {
-        return Ok(());
-    }
-    let (provider, done, count) = (bank.provider(), bank.nonce().await?, attesters.len());
-    if done <= BRIDGE_STEP {
-        eyre::ensure!(
-            count > 0,
-            "{} is from an earlier release and has no attesters, which a new bridge needs; create a \
-             new directory with `ande init testnet`",
-            dir.display()
-        );
-        let (keys, endpoints) = attesters.into_iter().unzip();
-        let committee =
-            AndeBridge::Committee { keys, endpoints, threshold: U256::from(count / 2 + 1) };
-        let factory = created_at(FACTORY_STEP)?;
-        let bridge =
-            AndeBridge::deploy_builder(provider, consensus, DELAY, wei(1), committee, factory);
-        bank.send("deploy AndeBridge", bridge.into_transaction_request()).await?;
-    }
-    if done <= REWARDS_STEP {
-        AndeRewards::deploy(provider, consensus).await.wrap_err("deploy AndeRewards")?;
-    }
-    if done <= GUARDIAN_STEP {
-        let consensus = AndeConsensus::new(consensus, provider);
-        bank.send("setGuardian", consensus.setGuardian(bank.address()).into_transaction_request())
-            .await?;
-    }
-    if done <= FACTORY_STEP && count > 0 {
-        let factory = AndeTokenFactory::deploy_builder(provider, created_at(BRIDGE_STEP)?);
-        bank.send("deploy AndeTokenFactory", factory.into_transaction_request()).await?;
-    }
-    if done <= SURPLUS_STEP && names_surplus(dir)? {
-        let surplus = AndeSurplus::deploy_builder(provider, consensus, created_at(REWARDS_STEP)?);
-        bank.send("deploy AndeSurplus", surplus.into_transaction_request()).await?;
-    }
-    Ok(())
-}
-
 #[cfg(test)]
 mod tests {
     use std::fs;
 
-    use ande_deploy::genesis::{Executor, genesis_file, write_genesis};
+    use alloy::primitives::Address;
 
     use super::*;
+    use crate::genesis::{Executor, genesis_file, write_genesis};
 
     /// Adds the gate to a genesis that has `account` in place of the deterministic deployer.
     fn deployer_after(account: Option<Value>) -> Result<Value> {

@@ -126,7 +126,7 @@ pub fn write_public_genesis(dir: &Path) -> Result<B256> {
 
 /// Replaces the text of the genesis in `dir`, and returns the new hash of block 0.
 pub fn edit_genesis(dir: &Path, edit: impl FnOnce(&str) -> Result<String>) -> Result<B256> {
-    let text = edit(&fs::read_to_string(genesis_file(dir))?)?;
+    let text = edit(&ande_keys::read_text(&genesis_file(dir))?)?;
     fs::write(genesis_file(dir), &text)?;
     Ok(EvmGenesis::from_json(&text)?.hash())
 }

@@ -4,7 +4,7 @@
 //! code with other storage. Equal transactions do. Only the deployer can act during the set-up
 //! phase, and its nonces leave no gap for another transaction before the step that ends the phase.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use alloy::{
     consensus::Transaction as _,
@@ -16,83 +16,85 @@ use alloy::{
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::{Deserialize, Serialize};
 
-use super::{Target, l1::L1, launch::Launch, write_durably};
+use crate::{l1::L1, step::Step, write::write_durably};
 
 /// The name of the journal beside `network.toml`.
-pub(super) const JOURNAL_FILE: &str = "transactions.json";
+pub const JOURNAL_FILE: &str = "transactions.json";
 
-/// The transactions that `apply` has signed. It only helps to find them: nothing in it is trusted.
-#[derive(Debug)]
-pub(super) struct Journal {
-    pub(super) path: PathBuf,
-    pub(super) signed: Vec<Signed>,
+/// The transactions that the deployer has signed. The journal only helps to find them: nothing in it is trusted.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Journal {
+    /// Without a path, the journal is kept only in memory.
+    path: Option<PathBuf>,
+    pub(crate) signed: Vec<Signed>,
 }
 
 /// A signed transaction. Fees are in wei per gas.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Signed {
-    pub(super) nonce: u64,
-    pub(super) hash: B256,
-    pub(super) max_fee: u128,
-    pub(super) tip: u128,
+pub(crate) struct Signed {
+    pub(crate) nonce: u64,
+    pub(crate) hash: B256,
+    pub(crate) max_fee: u128,
+    pub(crate) tip: u128,
 }
 
 impl Journal {
-    /// Reads the journal, which is empty if the file does not exist.
-    pub(super) fn open(target: &Target) -> Result<Self> {
-        let path = target.beside(JOURNAL_FILE);
+    /// Reads the journal beside `network.toml`, which is empty if the file does not exist.
+    pub(crate) fn open(network_toml: &Path) -> Result<Self> {
+        let path = network_toml.with_file_name(JOURNAL_FILE);
         let read = || -> Result<_> { Ok(serde_json::from_str(&ande_keys::read_text(&path)?)?) };
         let signed = if path.exists() { read() } else { Ok(Vec::new()) };
         Ok(Self {
             signed: signed.wrap_err_with(|| format!("cannot read {}", path.display()))?,
-            path,
+            path: Some(path),
         })
     }
 
-    pub(super) fn save(&self) -> Result<()> {
-        write_durably(&self.path, &format!("{}\n", serde_json::to_string_pretty(&self.signed)?))
+    pub(crate) fn save(&self) -> Result<()> {
+        let Some(path) = &self.path else { return Ok(()) };
+        write_durably(path, &format!("{}\n", serde_json::to_string_pretty(&self.signed)?))
     }
 
     /// Returns the transactions that were signed for a nonce, newest first.
-    pub(super) fn of(&self, nonce: u64) -> impl Iterator<Item = &Signed> {
+    pub(crate) fn signed_for(&self, nonce: u64) -> impl Iterator<Item = &Signed> {
         self.signed.iter().rev().filter(move |signed| signed.nonce == nonce)
     }
 }
 
 /// The transaction with which the deployer used the nonce of a step.
 #[derive(Debug)]
-pub(super) struct Included {
-    pub(super) signed: Signed,
-    pub(super) block: u64,
-    pub(super) gas: u64,
+pub(crate) struct Included {
+    pub(crate) signed: Signed,
+    pub(crate) block: u64,
+    pub(crate) gas: u64,
     /// A sentence that says why the transaction did not complete the step.
-    pub(super) fault: Option<String>,
+    pub(crate) fault: Option<String>,
 }
 
 /// Returns the transactions of all steps whose nonce is used.
-pub(super) async fn read(l1: &L1, launch: &Launch, journal: &Journal) -> Result<Vec<Included>> {
-    let used = l1.client.mined_nonce(launch.spec.deployer).await?;
+pub(crate) async fn read(
+    l1: &L1,
+    journal: &Journal,
+    deployer: Address,
+    steps: &[Step],
+) -> Result<Vec<Included>> {
+    let used = l1.client.mined_nonce(deployer).await?;
     let mut included = Vec::new();
-    for nonce in 0..used.min(launch.steps.len() as u64) {
-        included.push(inspect(l1, launch, journal, nonce).await?);
+    for (nonce, step) in (0..used).zip(steps) {
+        included.push(inspect(l1, journal, deployer, nonce, step).await?);
     }
     Ok(included)
 }
 
 /// Finds the transaction with a used nonce, and compares it with its step.
-pub(super) async fn inspect(
+pub(crate) async fn inspect(
     l1: &L1,
-    launch: &Launch,
     journal: &Journal,
+    deployer: Address,
     nonce: u64,
+    step: &Step,
 ) -> Result<Included> {
-    let (deployer, step) = (launch.spec.deployer, &launch.steps[nonce as usize]);
-    let sent = find(l1, deployer, nonce, journal).await.wrap_err_with(|| {
-        format!(
-            "cannot find the transaction of the deployer {deployer} with nonce {nonce}; use the \
-             network's {JOURNAL_FILE} or an archive node, or for a new network an unused deployer"
-        )
-    })?;
+    let sent = find(l1, journal, deployer, nonce).await?;
     let hash = sent.tx_hash();
     let receipt = l1.client.receipt(hash).await?;
     let receipt =
@@ -116,11 +118,26 @@ pub(super) async fn inspect(
     })
 }
 
-async fn find(l1: &L1, deployer: Address, nonce: u64, journal: &Journal) -> Result<Transaction> {
+/// Returns the transaction with which the deployer used a nonce.
+pub(crate) async fn find(
+    l1: &L1,
+    journal: &Journal,
+    deployer: Address,
+    nonce: u64,
+) -> Result<Transaction> {
+    search(l1, deployer, nonce, journal).await.wrap_err_with(|| {
+        format!(
+            "cannot find the transaction of the deployer {deployer} with nonce {nonce}; use the \
+             network's {JOURNAL_FILE} or an archive node, or for a new network an unused deployer"
+        )
+    })
+}
+
+async fn search(l1: &L1, deployer: Address, nonce: u64, journal: &Journal) -> Result<Transaction> {
     let is_wanted = |sent: &Transaction| {
         (sent.from(), sent.nonce()) == (deployer, nonce) && sent.block_number.is_some()
     };
-    for signed in journal.of(nonce) {
+    for signed in journal.signed_for(nonce) {
         if let Some(sent) = l1.client.transaction(signed.hash).await?.filter(is_wanted) {
             return Ok(sent);
         }

@@ -1,15 +1,14 @@
-//! Chooses between the test and the production contracts.
+//! Chooses between the development and the production contracts for a running chain.
 
 use std::{collections::BTreeSet, time::Duration};
 
-use alloy::primitives::Address;
+use alloy::{primitives::Address, signers::local::PrivateKeySigner};
 use ande_client::provider::provider;
-use ande_devnet::{Account, Contracts, DeployPlan};
 use eyre::{Context as _, Result, ensure};
 use humantime::format_duration;
 use url::Url;
 
-use crate::commands::network::running_chain;
+use crate::{development, plan::DeployPlan, running_chain};
 
 const DAY: Duration = Duration::from_secs(86_400);
 /// Time for the first batch to be cut, signed and included once the contracts have taken over.
@@ -17,37 +16,36 @@ const FIRST_BATCH_TIME: Duration = Duration::from_secs(3_600);
 
 /// The variant of the consensus contract.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Profile {
+pub enum Profile {
     /// `AndeConsensus`: the owner's key acts at once, and evidence expires after a day.
-    Test,
+    Development,
     /// `AndeConsensusMainnet`, owned by a timelock.
     Production,
 }
 
 impl Profile {
-    /// Returns the test profile only for a development chain.
-    pub(super) async fn of(l1_rpc: &Url) -> Result<Self> {
+    /// Returns the development profile only for a development chain.
+    pub async fn for_l1(l1_rpc: &Url) -> Result<Self> {
         let is_development = ande_l1::is_development_chain(&provider(l1_rpc)?).await;
         let is_development = is_development.wrap_err("the L1 endpoint does not respond")?;
-        Ok(if is_development { Self::Test } else { Self::Production })
+        Ok(if is_development { Self::Development } else { Self::Production })
     }
 
     /// Returns the addresses of the consensus contract and the coordinator that `owner` deploys.
-    pub(super) fn addresses(self, owner: Address) -> (Address, Address) {
+    pub fn addresses(self, owner: Address) -> (Address, Address) {
         match self {
-            Self::Test => Contracts::first_of(owner),
+            Self::Development => {
+                let at = development::Addresses::new(owner);
+                (at.consensus, at.coordinator)
+            }
             Self::Production => running_chain::addresses(owner),
         }
     }
 
     /// Returns the account that owns each member's stake. A voting key is always online, so it may
-    /// own its stake only in the test contracts.
-    pub(super) fn stake_owners(
-        self,
-        given: &[Address],
-        signers: &[Address],
-    ) -> Result<Vec<Address>> {
-        if given.is_empty() && self == Self::Test {
+    /// own its stake only in the development contracts.
+    pub fn stake_owners(self, given: &[Address], signers: &[Address]) -> Result<Vec<Address>> {
+        if given.is_empty() && self == Self::Development {
             return Ok(signers.to_vec());
         }
         let separate = BTreeSet::from_iter(given.iter().filter(|it| !signers.contains(it)));
@@ -61,29 +59,30 @@ impl Profile {
     }
 
     /// Deploys the contracts, or resumes an interrupted deployment.
-    pub(super) async fn deploy(
+    pub async fn deploy(
         self,
-        owner: &Account,
+        l1_rpc: &Url,
+        owner: &PrivateKeySigner,
         plan: &DeployPlan,
         members: &[Address],
     ) -> Result<()> {
         match self {
-            Self::Test => ande_devnet::deploy(owner, plan).await.map(drop),
-            Self::Production => running_chain::deploy(owner, plan, members).await,
+            Self::Development => development::deploy(l1_rpc, owner, plan, None).await.map(drop),
+            Self::Production => running_chain::deploy(l1_rpc, owner, plan, members).await,
         }
     }
 
     /// The contract's `haltTimeout`, which is needed before the contract exists.
     fn halt_timeout(self) -> Duration {
         match self {
-            Self::Test => DAY,
+            Self::Development => DAY,
             Self::Production => 7 * DAY,
         }
     }
 
     /// Requires that an idle chain, which makes a block per `heartbeat`, makes `blocks` and posts a
     /// batch before anyone can halt the contracts. The halt timeout runs from their launch.
-    pub(super) fn check_wait(self, blocks: u64, heartbeat: Duration) -> Result<()> {
+    pub fn check_wait(self, blocks: u64, heartbeat: Duration) -> Result<()> {
         let wait = heartbeat.saturating_mul(u32::try_from(blocks).unwrap_or(u32::MAX));
         ensure!(
             wait <= self.halt_timeout() - FIRST_BATCH_TIME,
@@ -98,7 +97,7 @@ impl Profile {
 
 #[cfg(test)]
 mod tests {
-    use alloy::{primitives::B256, signers::local::PrivateKeySigner};
+    use alloy::{primitives::B256, providers::Provider as _};
     use ande_client::amount::wei;
     use ande_config::Mode;
     use ande_contracts::AndeConsensus;
@@ -110,7 +109,7 @@ mod tests {
     fn an_idle_chain_must_post_before_the_halt_timeout() {
         // Six hours at the default block time of two seconds.
         let check = |profile: Profile, blocks| profile.check_wait(blocks, Duration::from_secs(10));
-        let error = check(Profile::Test, 10_800).unwrap_err().to_string();
+        let error = check(Profile::Development, 10_800).unwrap_err().to_string();
         assert!(error.contains("needs 1day 6h") && error.contains("lower --in"), "{error}");
         check(Profile::Production, 10_800).unwrap();
         assert!(check(Profile::Production, 7 * 8_640).is_err());
@@ -119,7 +118,7 @@ mod tests {
     #[test]
     fn each_member_needs_its_own_stake_owner_in_production() {
         let [a, b, x, y] = [1, 2, 3, 4].map(Address::repeat_byte);
-        assert_eq!(Profile::Test.stake_owners(&[], &[a, b]).unwrap(), [a, b]);
+        assert_eq!(Profile::Development.stake_owners(&[], &[a, b]).unwrap(), [a, b]);
         assert_eq!(Profile::Production.stake_owners(&[y, x], &[a, b]).unwrap(), [y, x]);
         for given in [&[][..], &[x], &[x, x], &[x, a], &[x, y, a]] {
             assert!(Profile::Production.stake_owners(given, &[a, b]).is_err(), "{given:?}");
@@ -129,7 +128,10 @@ mod tests {
     #[tokio::test]
     async fn each_profile_deploys_once_and_has_the_expected_halt_timeout() {
         let anvil = Anvil::start().await;
-        let bank = Account::bank(anvil.url().as_str()).unwrap();
+        let (url, l1) = (anvil.url(), provider(&anvil.url()).unwrap());
+        let set = async |method: &'static str, account: Address, value| {
+            l1.raw_request::<_, serde_json::Value>(method.into(), (account, value)).await.unwrap();
+        };
         let plan = DeployPlan {
             l2_chain_id: 424_242,
             genesis_hash: B256::repeat_byte(1),
@@ -142,21 +144,23 @@ mod tests {
         };
         let members = [Address::repeat_byte(2)];
         // The second production deployment finds the parts that all deployments share.
-        for profile in [Profile::Production, Profile::Production, Profile::Test] {
-            let owner = Account::new(anvil.url().as_str(), PrivateKeySigner::random()).unwrap();
-            bank.send_ether(owner.address(), wei(10)).await.unwrap();
-            profile.deploy(&owner, &plan, &members).await.unwrap();
-            let sent = owner.nonce().await.unwrap();
-            profile.deploy(&owner, &plan, &members).await.unwrap();
-            assert_eq!(owner.nonce().await.unwrap(), sent);
+        for profile in [Profile::Production, Profile::Production, Profile::Development] {
+            let owner = PrivateKeySigner::random();
+            set("anvil_setBalance", owner.address(), wei(10)).await;
+            profile.deploy(&url, &owner, &plan, &members).await.unwrap();
+            let sent = l1.get_transaction_count(owner.address()).await.unwrap();
+            profile.deploy(&url, &owner, &plan, &members).await.unwrap();
+            assert_eq!(l1.get_transaction_count(owner.address()).await.unwrap(), sent);
 
             let (consensus, coordinator) = profile.addresses(owner.address());
-            let consensus = AndeConsensus::new(consensus, owner.provider());
+            let consensus = AndeConsensus::new(consensus, &l1);
             assert_eq!(consensus.coordinator().call().await.unwrap(), coordinator);
             let config = consensus.config().call().await.unwrap();
             assert_eq!(u64::from(config.haltTimeout), profile.halt_timeout().as_secs());
         }
-        let used = Profile::Production.deploy(&bank, &plan, &members).await.unwrap_err();
+        let used = PrivateKeySigner::random();
+        set("anvil_setNonce", used.address(), alloy::primitives::U256::from(3)).await;
+        let used = Profile::Production.deploy(&url, &used, &plan, &members).await.unwrap_err();
         assert!(used.to_string().contains("unused owner key"), "{used}");
     }
 }

@@ -1,21 +1,28 @@
-//! Deploys the production contracts for a chain that is already running, for `ande cluster settle`.
+//! Deploys contracts for a chain that is already running, and funds its members.
 
 use alloy::{
-    primitives::{Address, Bytes},
-    providers::Provider as _,
-    rpc::types::TransactionRequest,
-    sol_types::SolValue as _,
+    primitives::{Address, U256},
+    signers::local::PrivateKeySigner,
+    sol_types::SolCall as _,
 };
 use ande_client::amount::wei;
-use ande_contracts::{AndeConsensus, CREATE2_FACTORY, RunningChainCoordinator};
-use ande_devnet::{Account, DeployPlan};
-use eyre::{Result, ensure};
+use ande_contracts::{AndeConsensus, AndeToken};
+use eyre::Result;
+use url::Url;
 
-use super::{
-    spec::{DAY, Token},
-    steps::{Step, configure_and_bind, end_set_up, token_timelock_consensus},
+use crate::{
+    deployer::Deployer,
+    l1::L1,
+    network::{
+        spec::{DAY, Token},
+        steps::{configure_and_bind, end_set_up, token_timelock_consensus},
+    },
+    plan::{Contracts, DeployPlan},
+    step::Step,
 };
 
+/// The ether with which a stake's owner pays for its registration: 0.05 ETH.
+const REGISTRATION_ETHER: u64 = 50_000_000_000_000_000;
 /// The shortest delay that the production profile accepts, in seconds.
 const TIMELOCK_DELAY: u64 = 2 * DAY;
 /// Whole stake tokens, all of which the owner's account receives.
@@ -28,56 +35,65 @@ pub(crate) fn addresses(owner: Address) -> (Address, Address) {
 
 /// Deploys the contracts with the first transactions of `owner`, which becomes the timelock's
 /// proposer and the guardian. Only `members` can register. Resumes an interrupted deployment.
-pub(crate) async fn deploy(owner: &Account, plan: &DeployPlan, members: &[Address]) -> Result<()> {
-    let (l1, account) = (owner.provider(), owner.address());
-    ensure!(
-        !l1.get_code_at(CREATE2_FACTORY).await?.is_empty(),
-        "L1 lacks the deterministic deployer at {CREATE2_FACTORY}; create it with its presigned \
-         transaction (github.com/Arachnid/deterministic-deployment-proxy)"
-    );
+pub(crate) async fn deploy(
+    l1_rpc: &Url,
+    owner: &PrivateKeySigner,
+    plan: &DeployPlan,
+    members: &[Address],
+) -> Result<()> {
+    let (l1, account) = (L1::connect(l1_rpc).await?, owner.address());
+    l1.require_deterministic_deployer().await?;
+    let mut deployer = Deployer::new(&l1, owner);
     let (timelock, (consensus, coordinator)) = (account.create(1), addresses(account));
     let (name, symbol) = ("Stake Token".to_owned(), "STAKE".to_owned());
     let token = Token::New { name, symbol, grants: vec![(account, wei(SUPPLY))] };
     let roles = (TIMELOCK_DELAY, vec![account], vec![Address::ZERO]);
     let mut steps =
         token_timelock_consensus(&token, roles, [account.create(0), timelock, consensus])?;
-    send_remaining(owner, &steps).await?;
+    deployer.resume(&steps).await?;
 
-    let config = plan.config(AndeConsensus::new(consensus, l1).config().call().await?);
-    let arguments = (consensus, plan.first_height, plan.first_era).abi_encode_params();
-    let code = &RunningChainCoordinator::BYTECODE;
-    let coordinator = Step::create("RunningChainCoordinator", coordinator, code, arguments);
+    let config = plan.config(AndeConsensus::new(consensus, &l1.provider).config().call().await?);
+    let coordinator = plan.coordinator(coordinator, consensus);
     steps.extend(configure_and_bind((timelock, consensus), &config, coordinator)?);
     steps.push(end_set_up((timelock, consensus), account, members));
-    send_remaining(owner, &steps).await
+    deployer.resume(&steps).await
 }
 
-/// Sends the steps whose nonces the account has not used yet.
-async fn send_remaining(owner: &Account, steps: &[Step]) -> Result<()> {
-    let (l1, account, done) = (owner.provider(), owner.address(), owner.nonce().await?);
-    let has_code = async |address| eyre::Ok(!l1.get_code_at(address).await?.is_empty());
-    for (nonce, step) in (0..).zip(steps) {
-        if nonce < done {
-            for contract in &step.contracts {
-                ensure!(
-                    has_code(contract.address).await?,
-                    "{account} has been used for other transactions; choose an unused owner key"
-                );
-            }
+/// Gives each unregistered member `ether` for posting, and the owner of its stake what it needs to
+/// register. `members` has the voting key's address and the stake's owner of each member.
+///
+/// # Errors
+/// A transaction fails. A later call sends only what is still missing.
+pub async fn equip(
+    l1_rpc: &Url,
+    owner: &PrivateKeySigner,
+    contracts: &Contracts,
+    members: &[(Address, Address)],
+    ether: U256,
+) -> Result<()> {
+    let l1 = L1::connect(l1_rpc).await?;
+    let consensus = AndeConsensus::new(contracts.consensus, &l1.provider);
+    let token = AndeToken::new(contracts.token, &l1.provider);
+    let stake = U256::from(consensus.config().call().await?.minStake);
+    let mut steps = Vec::new();
+    for &(signer, holder) in members {
+        if consensus.idOfSigner(signer).call().await? != 0 {
             continue;
         }
-        // Repeating a pending step would shift the addresses of the later contracts.
-        ensure!(
-            l1.get_transaction_count(account).pending().await? == nonce,
-            "another transaction from {account} is pending: try again once it is included"
-        );
-        let (to, input) = match step.shared() {
-            // The addresses of the later contracts depend on this nonce being used.
-            Some(shared) if has_code(shared).await? => (Some(account), Bytes::new()),
-            _ => (step.to, step.input.clone()),
-        };
-        let request = TransactionRequest { to: Some(to.into()), ..TransactionRequest::default() };
-        owner.send(&step.title, request.nonce(nonce).input(input.into())).await?;
+        if !consensus.isAllowed(holder).call().await? {
+            let call = AndeConsensus::setAllowedCall::new((holder, true));
+            steps.push(Step::call("setAllowed", contracts.consensus, call.abi_encode()));
+        }
+        if token.balanceOf(holder).call().await? < stake {
+            let call = AndeToken::transferCall::new((holder, stake));
+            steps.push(Step::call("transfer the stake", contracts.token, call.abi_encode()));
+        }
+        let gas = (holder != signer).then(|| (holder, U256::from(REGISTRATION_ETHER).min(ether)));
+        for (account, ether) in [(signer, ether)].into_iter().chain(gas) {
+            if l1.client.balance(account).await? < ether {
+                steps.push(Step::send_ether(account, ether));
+            }
+        }
     }
-    Ok(())
+    Deployer::new(&l1, owner).append(&steps).await
 }

@@ -47,7 +47,7 @@ impl Account {
     /// # Errors
     /// A malformed address.
     pub fn bank(url: &str) -> Result<Self> {
-        Self::new(url, anvil::BANK_KEY.parse()?)
+        Self::new(url, anvil::bank_key()?)
     }
 
     /// The connection.

@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use alloy::signers::local::PrivateKeySigner;
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_clock::now_ms;
 use eyre::{Result, bail};
@@ -31,6 +32,11 @@ pub const L1_FINAL_AFTER: u16 = 2;
 const STATE_FILE: &str = "anvil-state.json";
 const START_LIMIT: Duration = Duration::from_secs(30);
 const STOP_GRACE: Duration = Duration::from_secs(20);
+
+/// Parses [`BANK_KEY`].
+pub(crate) fn bank_key() -> Result<PrivateKeySigner> {
+    Ok(BANK_KEY.parse()?)
+}
 
 /// An L1: stopped, running or frozen.
 #[derive(Debug)]

@@ -1,6 +1,6 @@
 //! The fixed parameters of a cluster, stored in its directory.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use alloy::primitives::{Address, B256};
 use ande_config::Mode;
@@ -16,7 +16,7 @@ use ande_primitives::NodeId;
 use eyre::{Context as _, Result};
 use serde::{Deserialize, Serialize};
 
-use crate::ports::Ports;
+use crate::{files::write_json, ports::Ports};
 
 /// Name of the file.
 const DEPLOYMENT_FILE: &str = "deployment.json";
@@ -77,7 +77,7 @@ impl Deployment {
         if !path.exists() {
             return Ok(None);
         }
-        let text = fs::read_to_string(&path)?;
+        let text = ande_keys::read_text(&path)?;
         serde_json::from_str(&text).map(Some).wrap_err_with(|| {
             format!("{} is corrupt; remove {} to start a new chain", path.display(), dir.display())
         })
@@ -133,15 +133,4 @@ impl Deployment {
     pub fn save(&self, dir: &Path) -> Result<()> {
         write_json(&dir.join(DEPLOYMENT_FILE), self)
     }
-}
-
-/// Writes a JSON file so that a reader sees either the old or the new one.
-///
-/// # Errors
-/// When it cannot be written.
-pub(crate) fn write_json(path: &Path, value: &impl Serialize) -> Result<()> {
-    let new = path.with_extension("json.new");
-    fs::write(&new, format!("{}\n", serde_json::to_string_pretty(value)?))?;
-    fs::rename(&new, path)?;
-    Ok(())
 }

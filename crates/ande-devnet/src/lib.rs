@@ -11,8 +11,7 @@
 //!
 //! - [`init_testnet`] and [`launch_testnet`], which generate the files of the Docker testnet and
 //!   deploy its contracts.
-//! - [`init_machines`], which generates one directory per machine for a cluster without an L1.
-//! - [`Rpc`], [`Wallet`] and [`Load`]: a JSON-RPC client, a transaction signer and a load generator.
+//! - [`Wallet`] and [`Load`]: a transaction signer and a load generator.
 //!
 //! # Invariants
 //!
@@ -21,7 +20,7 @@
 //! - A lock file prevents two clusters from running in one directory.
 //! - Each child [`Process`] has its own process group and log file, and ends with its parent.
 //! - Generating files again keeps the existing keys and genesis.
-//! - [`BANK_KEY`] and the keys from [`account_key`] are public. Never use them for real funds.
+//! - [`BANK_KEY`] and the keys from [`ande_deploy::genesis::account_key`] are public. Never use them for real funds.
 //!
 //! # Modules
 //!
@@ -29,28 +28,29 @@
 //! |---|---|
 //! | `cluster` | startup, health checks, `devnet.json` and the printed summary |
 //! | `command` | `ande devnet`: options, node restarts and the live view |
-//! | `testnet`, `machines` | the files of `ande init testnet` and `ande init cluster` |
+//! | `testnet` | the files of `ande init testnet` |
 //! | `node`, `anvil`, `haproxy`, `process`, `tools` | child processes and their binaries |
-//! | `node_config`, `genesis`, `fees`, `keys`, `ports`, `portal`, `deployment` | contents of a cluster's directory |
-//! | `contracts`, `bridge`, `sponsor`, `account` | contract deployment and L1 transactions |
-//! | `rpc`, `transaction`, `load`, `observe`, `wait` | clients of the nodes |
+//! | `files`, `names`, `ports`, `portal`, `deployment` | contents of a cluster's directory |
+//! | `local_contracts`, `staking`, `account` | the calls of `ande-deploy`, and other L1 transactions |
+//! | `transaction`, `load`, `observe` | clients of the nodes |
 
 mod account;
 mod anvil;
-mod bridge;
 mod cluster;
 mod command;
-mod contracts;
 mod deployment;
+mod files;
 mod haproxy;
 mod load;
+mod local_contracts;
+mod names;
 mod node;
 mod observe;
 mod portal;
 mod ports;
 mod process;
 pub mod production;
-mod sponsor;
+mod staking;
 mod testnet;
 mod tools;
 mod transaction;
@@ -60,18 +60,17 @@ pub use ande_config::Mode;
 pub use ande_forks::Fork;
 pub use ande_node::REACHABLE_GAS_LIMIT;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
-pub use bridge::{BridgeContracts, local_surplus, with_gate};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate};
-pub use contracts::{Contracts, DeployPlan, deploy, fund, register};
 pub use deployment::{Deployment, Registered};
 pub use load::{Acknowledged, LOAD_SENDERS, Load, LoadCounts, LoadPlan, LoadReport};
+pub use local_contracts::BridgeContracts;
 pub use node::Node;
 pub use observe::Observation;
 pub use portal::PORTAL_MISSING;
 pub use ports::Ports;
 pub use process::{Launch, OnOrphan, Process};
-pub use sponsor::local_sponsor;
+pub use staking::{fund, register};
 pub use testnet::{
     ENV_FILE, L1_BLOCK_TIME_SECS, Owner, Testnet, TestnetAttester, TestnetContracts,
     TestnetOptions, TestnetValidator, init_testnet, launch_testnet, testnet_portal,

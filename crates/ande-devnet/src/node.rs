@@ -21,21 +21,11 @@ use eyre::{Result, eyre};
 
 use crate::{
     deployment::Deployment,
+    names::{attester_name, node_name},
     process::{Launch, OnOrphan, Process},
 };
 
-const LOG_FILE: &str = "node.log";
 const STOP_GRACE: Duration = Duration::from_secs(15);
-
-/// Returns the name of the node with this index, which counts from 0.
-pub(crate) fn node_name(index: usize) -> String {
-    format!("node-{}", index + 1)
-}
-
-/// Returns the name of the attester with this index, which counts from 0.
-pub(crate) fn attester_name(index: usize) -> String {
-    format!("attester-{}", index + 1)
-}
 
 /// A node of the cluster.
 #[derive(Debug)]
@@ -228,29 +218,16 @@ impl Node {
         .text(&deployment.chain(l1_url), settings)
     }
 
-    /// Starts the node's process from a binary, with additional environment variables.
+    /// Starts the node's process, with additional environment variables.
     ///
     /// # Errors
     /// The node is already running or cannot be started.
-    pub fn start(
-        &mut self,
-        program: PathBuf,
-        env: &[(String, String)],
-        on_orphan: OnOrphan,
-    ) -> Result<()> {
+    pub fn start(&mut self, env: &[(String, String)], on_orphan: OnOrphan) -> Result<()> {
         if self.is_running() {
             return Err(eyre!("{} is already running", self.name));
         }
-        let process = Process::spawn(&Launch {
-            name: self.name.clone(),
-            program,
-            args: vec!["--config".into(), self.config_file().into()],
-            dir: self.dir.clone(),
-            env: env.to_vec(),
-            log: self.dir.join(LOG_FILE),
-            on_orphan,
-        })?;
-        self.process = Some(process);
+        let launch = Launch::node(&self.name, &self.config_file(), on_orphan)?;
+        self.process = Some(Process::spawn(&Launch { env: env.to_vec(), ..launch })?);
         Ok(())
     }
 

@@ -11,7 +11,11 @@ use eyre::{Context as _, ContextCompat as _, Result};
 use serde::Serialize;
 use serde_json::json;
 
-use crate::{bridge::BridgeContracts, deployment::write_json, testnet::set_mode, tools::checkout};
+use crate::{
+    files::{set_mode, write_json},
+    local_contracts::BridgeContracts,
+    tools::checkout,
+};
 
 /// Name of the copy in the network's directory.
 pub(crate) const PORTAL_DIR: &str = "portal";

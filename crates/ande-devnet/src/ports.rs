@@ -5,7 +5,7 @@ use ande_test_ports::{is_free, reserve};
 use eyre::{Result, bail, eyre};
 use serde::{Deserialize, Serialize};
 
-use crate::node::{attester_name, node_name};
+use crate::names::{attester_name, node_name};
 
 const SETTLEMENT: u16 = 18545;
 const LB_RPC: u16 = 8080;
@@ -27,7 +27,7 @@ pub struct Ports {
     pub lb_stats: u16,
     /// The nodes in order.
     pub nodes: Vec<NodePorts>,
-    /// The attesters in order. A chain without a bridge, or with a bridge of v0.2.0, has none.
+    /// The attesters in order. A chain without a bridge has none, and a stored chain may have none.
     #[serde(default)]
     pub attesters: Vec<NodePorts>,
 }

@@ -15,7 +15,7 @@ use std::{
 use eyre::{Context as _, Result, bail, eyre};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 
-use crate::tools::in_path;
+use crate::tools::{in_path, node_binary};
 
 const POLL: Duration = Duration::from_millis(20);
 
@@ -45,6 +45,26 @@ pub struct Launch {
     pub log: PathBuf,
     /// The signal that the child gets when this process dies.
     pub on_orphan: OnOrphan,
+}
+
+impl Launch {
+    /// Describes a node that runs in the directory of its configuration file, and logs to `node.log`
+    /// there.
+    ///
+    /// # Errors
+    /// `ande-node` is not installed.
+    pub fn node(name: &str, config: &Path, on_orphan: OnOrphan) -> Result<Self> {
+        let config = std::path::absolute(config)?;
+        Ok(Self {
+            name: name.to_owned(),
+            program: node_binary()?,
+            dir: config.parent().unwrap_or(&config).to_owned(),
+            env: Vec::new(),
+            log: config.with_file_name("node.log"),
+            args: vec!["--config".into(), config.into()],
+            on_orphan,
+        })
+    }
 }
 
 /// A running or ended child. Dropping it kills it and what it started.
@@ -265,7 +285,7 @@ fn spawn_from_lasting_thread(command: Command) -> Result<Child> {
         });
         sender
     });
-    let (reply, answer) = mpsc::channel();
+    let (reply, spawned) = mpsc::channel();
     spawner.send((command, reply)).map_err(|_| eyre!("the spawning thread ended"))?;
-    Ok(answer.recv()??)
+    Ok(spawned.recv()??)
 }

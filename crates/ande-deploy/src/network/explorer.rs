@@ -5,7 +5,8 @@ use std::{collections::BTreeMap, fs, path::Path};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{launch::Launch, write_durably};
+use super::launch::Launch;
+use crate::write::write_durably;
 
 /// The compiler of `package.json`. A test compiles with it and with the settings below.
 const COMPILER: &str = "v0.8.37+commit.f401782d";
@@ -17,9 +18,9 @@ const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/contract_so
 
 /// Writes `contracts.json`, and for each contract the standard JSON input `NAME.input.json`.
 pub(super) fn write(launch: &Launch, openzeppelin: &Path, dir: &Path) -> Result<()> {
-    let package = fs::read(openzeppelin.join("package.json")).unwrap_or_default();
+    let package = ande_keys::read_text(&openzeppelin.join("package.json")).unwrap_or_default();
     ensure!(
-        serde_json::from_slice(&package).is_ok_and(|it: Value| it["version"] == OPENZEPPELIN),
+        serde_json::from_str(&package).is_ok_and(|it: Value| it["version"] == OPENZEPPELIN),
         "{} is not the package @openzeppelin/contracts {OPENZEPPELIN}; run `npm install \
          @openzeppelin/contracts@{OPENZEPPELIN}`, or unpack that package and pass --openzeppelin",
         openzeppelin.display()
@@ -51,7 +52,9 @@ fn standard_input(path: &str, name: &str, openzeppelin: &Path) -> Result<Value> 
             continue;
         }
         let text = match path.strip_prefix(OPENZEPPELIN_PREFIX) {
-            Some(file) => fs::read_to_string(openzeppelin.join(file)).ok(),
+            Some(file) => {
+                ande_keys::read_text(&openzeppelin.join(file)).ok().map(|text| text.to_string())
+            }
             None => SOURCES.iter().find(|it| it.0 == path).map(|it| it.1.to_owned()),
         };
         let text = text.wrap_err_with(|| format!("cannot read the source {path}"))?;

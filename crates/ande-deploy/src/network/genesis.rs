@@ -1,19 +1,19 @@
 //! Builds the genesis of a network from `network.toml` and the predeploys.
 
 use alloy::primitives::B256;
-use ande_deploy::{fees::Fees, genesis::empty_genesis};
-use ande_devnet::with_gate;
 use ande_execution::{BridgeLink, EvmGenesis};
 use ande_forks::Fork;
 use eyre::{Context as _, Result};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
-use super::{import::continue_state, spec::Spec, steps::Addresses};
-use crate::commands::network::predeploys::{self, Accounts};
-
-/// The name of the genesis file beside `network.toml`.
-pub(super) const GENESIS_FILE: &str = "genesis.json";
+use super::{
+    import::continue_state,
+    predeploys::{self, Accounts},
+    spec::Spec,
+    steps::Addresses,
+};
+use crate::{fees::Fees, gate::with_gate_and_fees, genesis::empty_genesis};
 
 /// A network's genesis.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ impl Genesis {
             let link = BridgeLink { l1_chain_id: spec.l1_chain_id, bridge: at.bridge };
             let mut fees = Value::Object(spec.fees.clone());
             (fees["time"], fees["surplusTo"]) = (json!(0), json!(at.surplus));
-            Fees::L1.apply(&with_gate(&genesis.to_string(), link)?, &json!([fees]))?
+            with_gate_and_fees(&genesis.to_string(), Some(link), Some(Fees::L1), &json!([fees]))?
         };
         let hash = EvmGenesis::of_new_chain(&text)?.hash();
         let checked = predeploys::check(predeploys, spec.chain_id);
@@ -68,4 +68,9 @@ pub(super) fn predeploys_in(text: &str, chain_id: u64) -> Result<Accounts> {
         !predeploys::check(&alone, chain_id).present.is_empty()
     });
     Ok(alloc)
+}
+
+/// Names the predeploys that the genesis lacks.
+pub fn missing_note(missing: &[&str]) -> String {
+    format!("not in the genesis, because L1 had no code to copy: {}", missing.join(", "))
 }

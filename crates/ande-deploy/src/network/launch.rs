@@ -10,11 +10,12 @@ use serde_json::value::RawValue;
 
 use super::{
     genesis::Genesis,
+    predeploys::Accounts,
     rehearsal::Rehearsal,
     spec::Spec,
-    steps::{self, Addresses, Contract, Step},
+    steps::{self, Addresses},
 };
-use crate::commands::network::predeploys::Accounts;
+use crate::step::{Contract, Step};
 
 /// A rehearsed deployment.
 #[derive(Debug)]
@@ -24,8 +25,6 @@ pub(super) struct Launch {
     pub(super) genesis: Genesis,
     pub(super) config: ConsensusConfig,
     pub(super) steps: Vec<Step>,
-    /// The gas of each step.
-    pub(super) gas: Vec<u64>,
     /// The code of every contract that the steps create, including those that only store data.
     pub(super) code: BTreeMap<Address, Bytes>,
 }
@@ -33,17 +32,17 @@ pub(super) struct Launch {
 impl Launch {
     /// Builds and rehearses the deployment. `is_amsterdam` affects only the gas.
     pub(super) fn new(spec: Spec, predeploys: &Accounts, is_amsterdam: bool) -> Result<Self> {
-        let at = Addresses::of(&spec);
+        let at = Addresses::new(&spec);
         let genesis = Genesis::new(&spec, &at, predeploys)?;
         let mut rehearsal = Rehearsal::new(&spec, is_amsterdam)?;
         let mut steps = steps::up_to_consensus(&spec, &at)?;
-        rehearsal.run(&steps)?;
+        rehearsal.run(&mut steps)?;
         let profile = rehearsal.read(at.consensus, &AndeConsensus::configCall {})?;
         let config = steps::config(&spec, profile, genesis.hash);
-        let later = steps::after_consensus(&spec, &at, &config)?;
-        rehearsal.run(&later)?;
+        let mut later = steps::after_consensus(&spec, &at, &config)?;
+        rehearsal.run(&mut later)?;
         steps.extend(later);
-        Ok(Self { spec, at, genesis, config, steps, code: rehearsal.code(), gas: rehearsal.gas })
+        Ok(Self { spec, at, genesis, config, steps, code: rehearsal.code() })
     }
 
     /// Returns the contracts that have Solidity source.

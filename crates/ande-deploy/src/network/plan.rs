@@ -1,37 +1,34 @@
-//! `ande network plan`: checks the file against L1, and shows what `apply` would do.
+//! Checks `network.toml` against L1, and finds the transactions that remain and their cost.
 
-use std::fmt::Write as _;
+use std::path::{Path, PathBuf};
 
 use alloy::{
     eips::eip1559::Eip1559Estimation,
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
-use ande_client::{
-    amount::{format_tokens, format_units},
-    text::table,
-};
 use ande_l1::spare_gas;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
+use url::Url;
 
 use super::{
-    Target,
-    genesis::{GENESIS_FILE, predeploys_in},
+    genesis::predeploys_in, l1_checks, launch::Launch, optional_steps, predeploys, trust, validate,
+};
+use crate::{
+    genesis::GENESIS_FILE,
     history::{self, Included, Journal},
     l1::L1,
-    launch::Launch,
-    source::Source,
-    spec::Spec,
-    trust,
 };
-use crate::{commands::network::predeploys, output::Output};
 
 /// The gas of the empty transaction that uses up the nonce of a shared contract that L1 has.
 const FILLER_GAS: u64 = 21_000;
 
 /// A deployment that can start or continue.
-pub(super) struct Prepared {
+#[derive(Debug)]
+pub struct Prepared {
+    /// The path of `network.toml`. The other files are beside it.
+    pub(super) file: PathBuf,
     pub(super) l1: L1,
     pub(super) launch: Launch,
     pub(super) journal: Journal,
@@ -41,12 +38,15 @@ pub(super) struct Prepared {
 
 impl Prepared {
     /// Runs every check that precedes the first transaction.
-    pub(super) async fn new(target: &Target) -> Result<Self> {
-        let source = Source::open(&target.file)?;
-        let spec = Spec::read(&source)?;
-        let l1 = L1::connect(&target.l1_rpc, &source, &spec).await?;
-        l1.check(&source, &spec).await?;
-        let (journal, genesis) = (Journal::open(target)?, target.beside(GENESIS_FILE));
+    ///
+    /// # Errors
+    /// Lists the wrong values of the file, or names a transaction that contradicts it.
+    pub async fn new(file: &Path, l1_rpc: &Url) -> Result<Self> {
+        let (source, mut spec) = validate::read(file)?;
+        let l1 = l1_checks::connect(l1_rpc, &source, &spec).await?;
+        l1_checks::check(&l1, &source, &spec).await?;
+        let (journal, genesis) = (Journal::open(file)?, file.with_file_name(GENESIS_FILE));
+        optional_steps::add_sent(&l1, &journal, &mut spec).await?;
         let has_begun = l1.client.mined_nonce(spec.deployer).await? > 0;
         let predeploys = if has_begun && genesis.exists() {
             predeploys_in(&ande_config::Genesis::text(&genesis)?, spec.chain_id)?
@@ -54,29 +54,33 @@ impl Prepared {
             predeploys::read(&l1.provider, spec.chain_id).await?.accounts
         };
         let launch = Launch::new(spec, &predeploys, l1.is_amsterdam)?;
-        let done = history::read(&l1, &launch, &journal).await?;
+        let done = history::read(&l1, &journal, launch.spec.deployer, &launch.steps).await?;
         done.iter().try_for_each(require_success)?;
-        for (step, gas) in launch.steps.iter().zip(&launch.gas).skip(done.len()) {
+        for step in &launch.steps[done.len()..] {
+            let gas = step.gas;
             ensure!(
-                *gas <= l1.max_gas,
+                gas <= l1.max_gas,
                 "the transaction to {} needs {gas} gas, but L1 allows {}; if it carries a list of \
                  the file, shorten that list",
                 step.title,
                 l1.max_gas
             );
         }
-        Ok(Self { l1, launch, journal, done })
+        Ok(Self { file: file.to_owned(), l1, launch, journal, done })
     }
 
     /// Returns the steps with their cost at L1's current fees.
-    pub(super) async fn plan(&self) -> Result<Plan> {
+    ///
+    /// # Errors
+    /// L1 does not respond.
+    pub async fn plan(&self) -> Result<Plan> {
         let Self { l1, launch, done, .. } = self;
         let mut transactions = Vec::new();
         for (index, step) in launch.steps.iter().enumerate() {
             let (status, gas) = match (done.get(index), step.shared()) {
                 (Some(included), _) => (Status::Done, included.gas),
                 (None, Some(shared)) if l1.has_code(shared).await? => (Status::Exists, FILLER_GAS),
-                (None, _) => (Status::Pending, launch.gas[index]),
+                (None, _) => (Status::Pending, step.gas),
             };
             let contract = step.contracts.first().map(|it| it.address);
             let title = step.title.clone();
@@ -108,7 +112,7 @@ impl Prepared {
 }
 
 /// Fails if a transaction used the nonce of its step for something else.
-pub(super) fn require_success(included: &Included) -> Result<()> {
+fn require_success(included: &Included) -> Result<()> {
     let Some(fault) = &included.fault else { return Ok(()) };
     bail!(
         "{fault}. If you changed the file, genesis.json or the version of ande after the first \
@@ -119,94 +123,60 @@ pub(super) fn require_success(included: &Included) -> Result<()> {
 
 /// The plan for `apply`. Gas and cost cover the remaining transactions, and amounts are in wei.
 #[derive(Debug, Serialize)]
-pub(super) struct Plan {
-    name: String,
-    chain_id: u64,
-    l1_chain_id: u64,
-    genesis_hash: B256,
-    predeploys: Vec<&'static str>,
-    missing_predeploys: Vec<&'static str>,
-    transactions: Vec<Planned>,
-    gas: u64,
-    gas_price: U256,
-    cost: U256,
-    deployer: Address,
-    pub(super) balance: U256,
+pub struct Plan {
+    /// The network's name.
+    pub name: String,
+    /// Chain ID of the new chain.
+    pub chain_id: u64,
+    /// Chain ID of L1.
+    pub l1_chain_id: u64,
+    /// Hash of block 0.
+    pub genesis_hash: B256,
+    /// Names of the predeploys in the genesis.
+    pub predeploys: Vec<&'static str>,
+    /// Names of the predeploys that L1 lacked.
+    pub missing_predeploys: Vec<&'static str>,
+    /// All transactions, including those that are done.
+    pub transactions: Vec<Planned>,
+    /// The gas of the remaining transactions.
+    pub gas: u64,
+    /// L1's current base fee plus tip.
+    pub gas_price: U256,
+    /// The cost at that price.
+    pub cost: U256,
+    /// The account that pays.
+    pub deployer: Address,
+    /// The deployer's balance.
+    pub balance: U256,
     /// The cost at the fee cap, which allows for a doubled base fee.
-    pub(super) required_balance: U256,
-    trust: Vec<String>,
+    pub required_balance: U256,
+    /// One paragraph for each party whom users trust.
+    pub trust: Vec<String>,
 }
 
+/// One transaction of a [`Plan`].
 #[derive(Debug, Serialize)]
-struct Planned {
-    nonce: usize,
-    title: String,
-    contract: Option<Address>,
-    gas: u64,
-    status: Status,
+pub struct Planned {
+    /// The deployer's nonce.
+    pub nonce: usize,
+    /// What the transaction does.
+    pub title: String,
+    /// The contract that the transaction creates.
+    pub contract: Option<Address>,
+    /// The gas that the transaction used or will use.
+    pub gas: u64,
+    /// Whether the transaction is still to be sent.
+    pub status: Status,
 }
 
+/// The progress of one transaction.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Status {
+pub enum Status {
+    /// The transaction is still to be sent.
     Pending,
     /// L1 has the shared contract, so the transaction only uses up its nonce.
     Exists,
+    /// L1 has included the transaction.
     Done,
-}
-
-pub(super) async fn run(target: &Target, output: Output) -> Result<()> {
-    output.show(&Prepared::new(target).await?.plan().await?, Plan::text)
-}
-
-impl Plan {
-    fn text(&self) -> String {
-        let mut text = format!(
-            "{}: chain {} on L1 chain {}\n\ngenesis hash  {}\npredeploys    {}\n",
-            self.name,
-            self.chain_id,
-            self.l1_chain_id,
-            self.genesis_hash,
-            self.predeploys.join(", ")
-        );
-        if !self.missing_predeploys.is_empty() {
-            let _ = writeln!(text, "{}", missing_note(&self.missing_predeploys));
-        }
-        let rows = self.transactions.iter().map(|it| {
-            let status = match it.status {
-                Status::Pending => "",
-                Status::Exists => " (L1 has it; an empty transaction uses the nonce)",
-                Status::Done => " (done)",
-            };
-            let contract = it.contract.map(|it| it.to_string()).unwrap_or_default();
-            let title = format!("{}{status}", it.title);
-            vec![(it.nonce + 1).to_string(), it.gas.to_string(), contract, title]
-        });
-        let _ = write!(
-            text,
-            "\n{}\ncost      {} ether: {} gas at {} gwei\ndeployer  {} has {} ether, and needs {} \
-             in case fees rise\n\nWhom users trust\n",
-            table(&["#", "GAS", "CONTRACT", "TRANSACTION"], &rows.collect::<Vec<_>>()),
-            ether(self.cost),
-            self.gas,
-            format_units(self.gas_price, 9),
-            self.deployer,
-            format_tokens(self.balance),
-            ether(self.required_balance),
-        );
-        for statement in &self.trust {
-            let _ = writeln!(text, "* {statement}");
-        }
-        text
-    }
-}
-
-/// Formats wei as ether, rounded up to six decimals.
-pub(super) fn ether(wei: U256) -> String {
-    format_units(wei.div_ceil(U256::from(10u64.pow(12))), 6)
-}
-
-/// Names the predeploys that the genesis lacks.
-pub(super) fn missing_note(missing: &[&str]) -> String {
-    format!("not in the genesis, because L1 had no code to copy: {}", missing.join(", "))
 }

@@ -17,22 +17,12 @@ use revm::{
         result::{ExecutionResult, ResultAndState},
     },
     database::InMemoryDB,
-    primitives::{eip7825::TX_GAS_LIMIT_CAP, hardfork::SpecId},
+    primitives::hardfork::SpecId,
     state::AccountInfo,
 };
 
-use super::{
-    spec::{Spec, Token},
-    steps::Step,
-};
-
-/// Gas limit of a rehearsed transaction under Amsterdam, which has no cap on the gas for new state.
-const AMSTERDAM_GAS: u64 = 1 << 30;
-
-/// Returns the highest gas limit of one transaction, apart from the block's gas limit.
-pub(super) const fn max_transaction_gas(is_amsterdam: bool) -> u64 {
-    if is_amsterdam { AMSTERDAM_GAS } else { TX_GAS_LIMIT_CAP }
-}
+use super::spec::{Spec, Token};
+use crate::{l1::max_transaction_gas, step::Step};
 
 /// An L1 that has only the deterministic deployer and the network's contracts.
 pub(super) struct Rehearsal {
@@ -42,8 +32,7 @@ pub(super) struct Rehearsal {
     deployer: Address,
     /// The contracts that existed before the first step.
     given: Vec<Address>,
-    /// The gas that each executed step used.
-    pub(super) gas: Vec<u64>,
+    nonce: u64,
 }
 
 impl Rehearsal {
@@ -60,18 +49,18 @@ impl Rehearsal {
         }
         let given = given.into_iter().map(|(address, _)| address).collect();
         let (chain_id, deployer) = (spec.l1_chain_id, spec.deployer);
-        Ok(Self { db, chain_id, is_amsterdam, deployer, given, gas: Vec::new() })
+        Ok(Self { db, chain_id, is_amsterdam, deployer, given, nonce: 0 })
     }
 
-    /// Executes the next steps.
+    /// Executes the next steps, and records their gas.
     ///
     /// # Errors
     /// A step would fail on L1.
-    pub(super) fn run(&mut self, steps: &[Step]) -> Result<()> {
+    pub(super) fn run(&mut self, steps: &mut [Step]) -> Result<()> {
         for step in steps {
             let ResultAndState { result, state } = self.execute(step.to, step.input.clone())?;
             match &result {
-                ExecutionResult::Success { .. } => self.gas.push(result.tx_gas_used()),
+                ExecutionResult::Success { .. } => step.gas = result.tx_gas_used(),
                 ExecutionResult::Revert { output, .. } => {
                     bail!("cannot {}: {}", step.title, Reverted::decode(output.clone()))
                 }
@@ -89,6 +78,7 @@ impl Rehearsal {
                 );
             }
             self.db.commit(state);
+            self.nonce += 1;
         }
         Ok(())
     }
@@ -115,7 +105,7 @@ impl Rehearsal {
             caller: self.deployer,
             kind: to.into(),
             data,
-            nonce: self.gas.len() as u64,
+            nonce: self.nonce,
             gas_limit: max_transaction_gas(self.is_amsterdam),
             chain_id: Some(self.chain_id),
             ..TxEnv::default()

@@ -1,6 +1,6 @@
-//! Reads typed values from a TOML file, and collects every problem with its line.
+//! Parses `network.toml`, and collects every wrong value with its line.
 //!
-//! A key is a path such as `bridge.attesters[0].url`. A reader that finds a problem returns a
+//! A key is a path such as `bridge.attesters[0].url`. A check that finds a problem returns a
 //! placeholder, so that one run reports all problems.
 
 use std::{
@@ -14,46 +14,52 @@ use std::{
 use alloy::primitives::{Address, U256};
 use ande_client::{address::parse_address, amount::parse_units, text::plain};
 use eyre::{Context as _, Result, ensure, eyre};
-use toml_edit::{ImDocument, Item};
+use toml::{
+    Value,
+    de::{DeTable, DeValue},
+};
+
+use super::file::File;
 
 /// Maximum size of the file. The longest lists need a tenth of it.
 const MAX_BYTES: u64 = 1 << 20;
 
-/// A parsed file.
+/// The text of the file, and its problems.
 pub(super) struct Source {
     pub(super) path: PathBuf,
-    document: ImDocument<String>,
-    /// The keys that were requested, and their parents. All other keys are unknown.
-    known: RefCell<BTreeSet<String>>,
+    text: String,
     /// Each problem with its line.
     problems: RefCell<BTreeSet<(usize, String)>>,
 }
 
 impl Source {
-    pub(super) fn open(path: &Path) -> Result<Self> {
+    /// Reads the file, and fails at the first syntax error, unknown key or wrong type.
+    pub(super) fn open(path: &Path) -> Result<(Self, File)> {
         let name = path.display();
         let found = std::fs::metadata(path).wrap_err_with(|| {
             format!("cannot read {name}; pass --file, or create it with `ande network init`")
         })?;
         ensure!(found.is_file() && found.len() <= MAX_BYTES, "{name} is no file of at most 1 MiB");
         let text = ande_keys::read_text(path).wrap_err_with(|| format!("cannot read {name}"))?;
-        let document = ImDocument::parse(text.to_string())
-            .map_err(|error| eyre!("{name}: {}", ande_keys::toml_error(&error)))?;
-        let (known, problems) = Default::default();
-        Ok(Self { path: path.into(), document, known, problems })
+        let source =
+            Self { path: path.into(), text: text.to_string(), problems: RefCell::default() };
+        let file = toml::from_str(&text).map_err(|mut error| {
+            let line = source.line_at(error.span().map_or(0, |span| span.start));
+            // Without the input, the error names the key instead of quoting the line.
+            error.set_input(None);
+            eyre!("{name}, line {line}: {}", plain(&ande_keys::toml_error(&error)))
+        })?;
+        Ok((source, file))
     }
 
     /// Records a problem. The text continues a sentence that starts with the key.
     pub(super) fn problem(&self, key: &str, text: impl Display) {
-        let span = self.descend(key).into_iter().rev().find_map(|(_, item)| item.span());
-        let start = span.map_or(0, |span| span.start);
-        let line = 1 + self.document.raw().bytes().take(start).filter(|it| *it == b'\n').count();
+        let line = self.line_at(self.offset(key).unwrap_or(0));
         self.problems.borrow_mut().insert((line, format!("{} {text}", plain(key))));
     }
 
-    /// Fails with all problems that were recorded, and all keys that were not requested.
+    /// Fails with all problems that were recorded.
     pub(super) fn check(&self) -> Result<()> {
-        self.reject_unknown("", self.document.as_item());
         let name = self.path.display();
         let problems = self.problems.borrow();
         let lines: Vec<_> =
@@ -62,38 +68,17 @@ impl Source {
         Ok(())
     }
 
-    /// Returns the item of a key, if the file has one.
-    pub(super) fn item(&self, key: &str) -> Option<&Item> {
-        let parents = key.match_indices(['.', '[']).map(|(end, _)| &key[..end]);
-        self.known.borrow_mut().extend(parents.chain([key]).map(str::to_owned));
-        let (end, item) = self.descend(key).pop()?;
-        if key[end..].starts_with('.') && !item.is_table_like() {
-            self.problem(&key[..end], "must be a table with keys");
-        }
-        (end == key.len()).then_some(item)
-    }
-
-    /// Reads a whole number. Without a default, the key is required.
-    pub(super) fn number(
-        &self,
-        key: &str,
-        default: Option<u64>,
-        range: RangeInclusive<u64>,
-    ) -> u64 {
-        let number = match self.item(key) {
-            Some(item) => item.as_integer().and_then(|number| u64::try_from(number).ok()),
-            None => default,
-        };
-        number.filter(|number| range.contains(number)).unwrap_or_else(|| {
-            let (least, most) = (range.start(), range.end());
+    /// Checks that a number is in a range.
+    pub(super) fn number(&self, key: &str, number: u64, range: RangeInclusive<u64>) -> u64 {
+        let (least, most) = range.into_inner();
+        if !(least..=most).contains(&number) {
             self.problem(key, format!("must be a whole number from {least} to {most}"));
-            default.unwrap_or(*least)
-        })
+        }
+        number.max(least).min(most)
     }
 
-    /// Reads a required text of at most `max_bytes`.
-    pub(super) fn text(&self, key: &str, max_bytes: usize) -> String {
-        let text = self.item(key).and_then(Item::as_str).unwrap_or_default();
+    /// Checks a required text of at most `max_bytes`.
+    pub(super) fn text(&self, key: &str, text: &str, max_bytes: usize) -> String {
         if text.is_empty() || text.len() > max_bytes || text.contains(char::is_control) {
             self.problem(key, format!("must be one line of 1 to {max_bytes} bytes, in quotes"));
             return String::new();
@@ -101,10 +86,9 @@ impl Source {
         text.to_owned()
     }
 
-    /// Reads a required address. The placeholder is the zero address.
-    pub(super) fn address(&self, key: &str) -> Address {
+    /// Parses a required address. The placeholder is the zero address.
+    pub(super) fn address(&self, key: &str, text: &str) -> Address {
         // The text is not repeated, because it may be a private key that was pasted by mistake.
-        let text = self.item(key).and_then(Item::as_str).unwrap_or_default();
         match parse_address(text) {
             Ok(address) if !address.is_zero() => return address,
             Ok(_) => self.problem(key, "must not be the zero address"),
@@ -116,63 +100,92 @@ impl Source {
         Address::ZERO
     }
 
-    /// Reads whole tokens or ether into wei. Without a default, the key is required.
-    pub(super) fn amount(&self, key: &str, default: Option<U256>) -> U256 {
-        let amount = self.item(key).map_or(default, |item| {
-            let text = item.as_integer().map(|number| number.to_string());
-            parse_units(text.as_deref().or(item.as_str())?, 18).ok()
-        });
+    /// Parses whole tokens or ether into wei. Without a default, the key is required.
+    pub(super) fn amount(&self, key: &str, value: Option<&Value>, default: Option<U256>) -> U256 {
+        let amount = value.map_or(default, |value| parse_units(&digits(value)?, 18).ok());
         amount.filter(|amount| amount.bit_len() <= 128).unwrap_or_else(|| {
             self.problem(key, "must be an amount above 0 and below 10^20, such as 1000 or \"0.5\"");
             default.unwrap_or_default()
         })
     }
 
-    /// Returns the keys of a list's elements. `what` describes the elements.
-    pub(super) fn list(&self, key: &str, count: RangeInclusive<usize>, what: &str) -> Vec<String> {
-        let length = self.item(key).map_or(Some(0), length);
+    /// Checks the length of a list, and returns its elements with their keys. `what` describes them.
+    pub(super) fn list<'a, T>(
+        &self,
+        key: &str,
+        list: &'a [T],
+        count: RangeInclusive<usize>,
+        what: &str,
+    ) -> Vec<(String, &'a T)> {
         let (least, most) = (count.start(), count.end());
-        if length.is_none_or(|length| !count.contains(&length)) {
+        if !count.contains(&list.len()) {
             self.problem(key, format!("must be a list of {least} to {most} {what}"));
         }
-        (0..length.unwrap_or(0).min(*most)).map(|index| format!("{key}[{index}]")).collect()
+        (0..*most).map(|index| format!("{key}[{index}]")).zip(list).collect()
     }
 
-    /// Returns the items on the way to a key as far as they exist, each with the length of its key.
-    fn descend(&self, key: &str) -> Vec<(usize, &Item)> {
-        let (mut items, mut item, mut start) = (Vec::new(), self.document.as_item(), 0);
-        for end in key.match_indices(['.', '[']).map(|(end, _)| end).chain([key.len()]) {
-            let name = &key[start..end];
+    /// Returns the position of a key's value, or else of its nearest parent in the file.
+    fn offset(&self, key: &str) -> Option<usize> {
+        let root = DeValue::Table(DeTable::parse(&self.text).ok()?.into_inner());
+        let (mut value, mut offset) = (&root, None);
+        for name in key.split(['.', '[']) {
             let index = name.strip_suffix(']').and_then(|index| index.parse::<usize>().ok());
-            let Some(next) = index.map_or_else(|| item.get(name), |index| item.get(index)) else {
+            let Some(next) = index.map_or_else(|| value.get(name), |index| value.get(index)) else {
                 break;
             };
-            items.push((end, next));
-            (item, start) = (next, end + 1);
+            (value, offset) = (next.get_ref(), Some(next.span().start));
         }
-        items
+        offset
     }
 
-    fn reject_unknown(&self, key: &str, item: &Item) {
-        for (name, inner) in item.as_table_like().into_iter().flat_map(|table| table.iter()) {
-            let key = if key.is_empty() { name.to_owned() } else { format!("{key}.{name}") };
-            if self.known.borrow().contains(&key) && !name.contains(['.', '[']) {
-                self.reject_unknown(&key, inner);
-            } else {
-                self.problem(&key, "is unknown here; see docs/reference/network-file.md");
-            }
-        }
-        for (index, inner) in (0..).map_while(|index: usize| Some((index, item.get(index)?))) {
-            let key = format!("{key}[{index}]");
-            if self.known.borrow().contains(&key) {
-                self.reject_unknown(&key, inner);
-            }
-        }
+    fn line_at(&self, offset: usize) -> usize {
+        1 + self.text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
     }
 }
 
-/// Returns the length of a list, in either of TOML's notations.
-fn length(item: &Item) -> Option<usize> {
-    let tables = || item.as_array_of_tables().map(toml_edit::ArrayOfTables::len);
-    item.as_array().map(toml_edit::Array::len).or_else(tables)
+/// Returns the text of a number that is written with or without quotes.
+pub(super) fn digits(value: &Value) -> Option<String> {
+    let number = value.as_integer().map(|number| number.to_string());
+    number.or_else(|| value.as_str().map(str::to_owned))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn open(text: &str) -> Result<Source> {
+        let file = tempfile::NamedTempFile::new()?;
+        std::fs::write(&file, text)?;
+        Ok(Source::open(file.path())?.0)
+    }
+
+    #[test]
+    fn a_wrong_key_or_type_is_named_with_its_line_and_without_its_value() {
+        for (text, key) in [
+            ("[chain]\ngas_limit = '83920174'", "chain.gas_limit"),
+            ("[chain]\nblock_time = 83920174", "`block_time`"),
+            ("[batches]\ndata = '83920174'", "batches.data"),
+            ("[owner]\nproposers = '83920174'", "owner.proposers"),
+            ("\nname = '83920174", ""),
+        ] {
+            let error = format!("{:#}", open(text).err().unwrap());
+            assert!(error.contains("line 2: ") && error.contains(key), "{error}");
+            assert!(!error.contains("83920174"), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_problem_has_the_line_of_its_key_or_of_the_nearest_parent() {
+        let source = open("\n[bridge]\nattesters = [\n{ url = 'a' },\n{ url = 'b' }]").unwrap();
+        for (key, line) in [
+            ("name", 1),
+            ("bridge.threshold", 2),
+            ("bridge.attesters[0].address", 4),
+            ("bridge.attesters[1].url", 5),
+        ] {
+            source.problem(key, "is wrong");
+            let error = source.check().unwrap_err().to_string();
+            assert!(error.contains(&format!(":{line}: {key} is wrong")), "{error}");
+        }
+    }
 }

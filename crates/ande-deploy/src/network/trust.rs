@@ -16,7 +16,7 @@ pub(super) fn statements(launch: &Launch) -> Vec<String> {
         Some(bridge) => with_bridge(spec, bridge),
         None => without_bridge(spec),
     };
-    [parties, of_every_network(spec)].concat()
+    [parties, common_statements(spec)].concat()
 }
 
 fn without_bridge(spec: &Spec) -> Vec<String> {
@@ -84,7 +84,7 @@ fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
     ]
 }
 
-fn of_every_network(spec: &Spec) -> Vec<String> {
+fn common_statements(spec: &Spec) -> Vec<String> {
     let (mut statements, listed) = (Vec::new(), spec.validators.owners.len());
     statements.push(match &spec.token {
         Token::Existing(address) => format!(
@@ -112,12 +112,12 @@ fn of_every_network(spec: &Spec) -> Vec<String> {
             available, so users also trust the validators and Celestia for that."
             .to_owned(),
     });
-    statements.push(format!(
+    statements.extend(spec.sponsor.as_ref().map(|sponsor| format!(
         "Sponsor: once somebody funds it, it pays up to {} ether a day to force transactions that \
          have waited for {}. The owner can take its ether out.",
-        format_tokens(spec.sponsor.dailyLimit.to()),
-        duration(spec.sponsor.delay.into())
-    ));
+        format_tokens(sponsor.dailyLimit.to()),
+        duration(sponsor.delay.into())
+    )));
     statements.push(format!(
         "Deployer: {} has no power after its last transaction, which `ande network verify` checks.",
         spec.deployer

@@ -4,7 +4,7 @@
 use eyre::{ContextCompat as _, Result};
 
 use super::Cluster;
-use crate::{node::Node, tools::node_binary};
+use crate::node::Node;
 
 impl Cluster {
     /// Returns the attesters in the order of the committee.
@@ -36,7 +36,6 @@ impl Cluster {
     pub fn start_attester_with(&mut self, index: usize, env: &[(String, String)]) -> Result<()> {
         let on_orphan = self.config.on_orphan;
         let env = [&self.config.nodes.env, env].concat();
-        // Never `NodeSettings::program`, which may be a release without attesters.
-        self.attester_mut(index)?.start(node_binary()?, &env, on_orphan)
+        self.attester_mut(index)?.start(&env, on_orphan)
     }
 }

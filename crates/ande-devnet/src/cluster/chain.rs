@@ -1,12 +1,14 @@
-//! The chain of a cluster: made once, then continued as it was made.
+//! Creates the chain of a cluster, or continues it with the same parameters.
 
 use std::path::Path;
 
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_deploy::{
+    DeployPlan,
+    development::existing,
     fees::devnet_schedule,
-    genesis::{Executor, add_accounts, edit_genesis, write_genesis_of},
+    genesis::{Executor, add_accounts, write_genesis_of},
 };
 use eyre::{Context as _, Result, bail, ensure};
 
@@ -14,12 +16,11 @@ use super::ClusterConfig;
 use crate::{
     account::Account,
     anvil::{Anvil, L1_FINAL_AFTER},
-    bridge::{add_gate, deploy_bridge, local_surplus},
-    contracts::{DeployPlan, allow, deploy, existing, fund, register},
     deployment::{Deployment, Registered},
+    local_contracts::{complete_genesis, deploy, ensure_sponsor, local_surplus},
     node::Node,
     ports::Ports,
-    sponsor::ensure_sponsor,
+    staking::{allow, fund, register},
 };
 
 /// Makes the genesis and, where the chain settles, the L1 with contracts and validators.
@@ -70,12 +71,10 @@ pub(super) async fn new_chain(
     if let Some(accounts) = &config.accounts {
         deployment.genesis_hash = add_accounts(&config.dir, accounts)?;
     }
-    if !attesters.is_empty() {
-        deployment.genesis_hash = add_gate(&config.dir, config.l1_chain_id)?;
-    }
-    if let Some(fees) = config.fees {
+    let bridge_on = (!attesters.is_empty()).then_some(config.l1_chain_id);
+    if bridge_on.is_some() || config.fees.is_some() {
         let schedule = config.fee_schedule.clone().unwrap_or(devnet_schedule(local_surplus()?));
-        deployment.genesis_hash = edit_genesis(&config.dir, |text| fees.apply(text, &schedule))?;
+        deployment.genesis_hash = complete_genesis(&config.dir, bridge_on, config.fees, &schedule)?;
     }
     if config.settles {
         anvil.forget_state()?;
@@ -108,10 +107,9 @@ async fn settle(
         first_era: 0,
     };
     anvil.mine_instantly().await?;
-    let contracts = deploy(&bank, &plan).await?;
     let committee = attesters.iter().map(|it| (it.address(), it.rpc_url())).collect();
-    deploy_bridge(&config.dir, &bank, contracts.consensus, committee).await?;
-    ensure_sponsor(&url, &bank, contracts.consensus).await?;
+    let contracts = deploy(&config.dir, &url, &plan, committee).await?;
+    ensure_sponsor(&url, contracts.consensus).await?;
     for ((node, tokens), validator) in
         nodes.iter().zip(&config.stakes).zip(&mut deployment.validators)
     {
@@ -152,13 +150,13 @@ pub(super) async fn continue_chain(
     );
     anvil.start().await.wrap_err("cannot start the L1")?;
     let bank = Account::bank(&anvil.url())?;
-    existing(&bank).await.wrap_err_with(|| {
+    existing(bank.provider(), bank.address()).await.wrap_err_with(|| {
         format!(
             "the L1 state is older than the rollup's; remove {} to start a new chain",
             dir.display()
         )
     })?;
-    ensure_sponsor(&anvil.url(), &bank, stored.consensus).await
+    ensure_sponsor(&anvil.url(), stored.consensus).await
 }
 
 fn shown(is_there: bool) -> String {

@@ -7,11 +7,12 @@ use std::{
 
 use alloy::primitives::Address;
 use ande_config::Mode;
+use ande_deploy::development::local_sponsor;
 use eyre::Result;
 use serde::{Deserialize, Serialize};
 
 use super::Cluster;
-use crate::{bridge::BridgeContracts, deployment::write_json, sponsor::local_sponsor};
+use crate::{files::write_json, local_contracts::BridgeContracts};
 
 const MANIFEST_FILE: &str = "devnet.json";
 

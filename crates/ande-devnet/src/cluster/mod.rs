@@ -26,14 +26,15 @@ use rustix::process::Signal;
 
 pub use self::config::ClusterConfig;
 use ande_deploy::{
+    Contracts,
     fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
 };
 
 use self::manifest::Manifest;
 use crate::{
-    account::Account, anvil::Anvil, contracts::Contracts, deployment::Deployment, node::Node,
-    process::Process, tools::node_binary, transaction::Wallet,
+    account::Account, anvil::Anvil, deployment::Deployment, node::Node, process::Process,
+    transaction::Wallet,
 };
 
 /// A cluster whose processes were started.
@@ -165,7 +166,7 @@ impl Cluster {
     pub fn start_node_with(&mut self, index: usize, env: &[(String, String)]) -> Result<()> {
         let on_orphan = self.config.on_orphan;
         let env = [&self.config.nodes.env, env].concat();
-        self.node_mut(index)?.start(node_binary()?, &env, on_orphan)
+        self.node_mut(index)?.start(&env, on_orphan)
     }
 
     /// Adds a node with keys of its own, not registered and not started; returns its position.

@@ -5,6 +5,7 @@ use std::{fmt::Write as _, path::PathBuf};
 use alloy::signers::local::PrivateKeySigner;
 use ande_client::rpc::Hex;
 use ande_deploy::{
+    Contracts,
     fees::Fees,
     genesis::{Executor, FUNDED_ACCOUNTS, account_key},
 };
@@ -13,7 +14,6 @@ use serde_json::json;
 
 use super::Cluster;
 use crate::{
-    contracts::Contracts,
     node::Node,
     portal::{self, PORTAL_MISSING},
     tools,

@@ -15,13 +15,13 @@ use eyre::{Result, ensure};
 
 use crate::{
     anvil::{L1_CHAIN_ID, L1_FINAL_AFTER},
-    bridge::ATTESTERS,
     cluster::ClusterConfig,
-    contracts::STAKE,
     deployment::Deployment,
+    local_contracts::ATTESTERS,
     portal::{self, PORTAL_DIR},
     ports::Ports,
     process::OnOrphan,
+    staking::STAKE,
     tools::checkout,
 };
 

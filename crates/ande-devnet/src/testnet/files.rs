@@ -3,7 +3,7 @@
 use std::{
     fs,
     io::ErrorKind,
-    os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown},
+    os::unix::fs::{MetadataExt as _, chown},
     path::Path,
     time::Duration,
 };
@@ -11,7 +11,7 @@ use std::{
 use alloy::primitives::B256;
 use ande_deploy::{
     fees::{Fees, testnet_schedule},
-    genesis::{edit_genesis, read_genesis, write_public_genesis},
+    genesis::{read_genesis, write_public_genesis},
     nodes::{
         keys::NodeKeys,
         node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
@@ -26,16 +26,21 @@ use ande_monitoring::{follower_target, targets_file};
 use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
 
-use super::{Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint, https, names};
+use super::{
+    https,
+    parameters::{
+        FILE, SECRETS_DIR, Testnet, TestnetAttester, TestnetOptions, TestnetValidator, endpoint,
+        names,
+    },
+};
 use crate::{
     anvil::L1_CHAIN_ID,
-    bridge::{ATTESTERS, add_gate, local_surplus},
-    node::attester_name,
+    files::{make_public, set_mode, write_public},
+    local_contracts::{ATTESTERS, complete_genesis, local_surplus},
+    names::attester_name,
     portal::{self, PORTAL_DIR, Site},
 };
 
-/// Directory of the files that other users must not read.
-pub(super) const SECRETS_DIR: &str = "secrets";
 /// File with the Grafana admin password, in [`SECRETS_DIR`].
 const GRAFANA_PASSWORD_FILE: &str = "grafana-password";
 /// File with the variables for `docker compose --env-file`.
@@ -125,9 +130,7 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
 /// Writes the genesis with the gate and the fee policy, and returns the hash of block 0.
 fn write_genesis(dir: &Path, fees: Option<Fees>) -> Result<B256> {
     write_public_genesis(dir)?;
-    let hash = add_gate(dir, L1_CHAIN_ID)?;
-    let schedule = testnet_schedule(local_surplus()?);
-    fees.map_or(Ok(hash), |fees| edit_genesis(dir, |text| fees.apply(text, &schedule)))
+    complete_genesis(dir, Some(L1_CHAIN_ID), fees, &testnet_schedule(local_surplus()?))
 }
 
 /// Reads the attesters' keys, and creates them for a new testnet. An existing testnet keeps its
@@ -213,7 +216,7 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
         }
         write_public(&targets.join(format!("{job}.yml")), &text)?;
     }
-    for name in ["nodes", "prometheus", "genesis.json", super::FILE] {
+    for name in ["nodes", "prometheus", "genesis.json", FILE] {
         let path = dir.join(name);
         let mode = if path.is_dir() { 0o755 } else { 0o644 };
         set_mode(&path, mode)?;
@@ -265,22 +268,6 @@ fn give_secrets(secrets: &Path, testnet: &Testnet, owner: Owner) -> Result<Owner
     }
     let metadata = fs::metadata(secrets)?;
     Ok(Owner { uid: metadata.uid(), gid: metadata.gid() })
-}
-
-fn make_public(dir: &Path) -> Result<()> {
-    fs::create_dir_all(dir)?;
-    set_mode(dir, 0o755)
-}
-
-/// Writes a world-readable file, regardless of the umask.
-pub(super) fn write_public(path: &Path, text: &str) -> Result<()> {
-    fs::write(path, text).wrap_err_with(|| format!("cannot write {}", path.display()))?;
-    set_mode(path, 0o644)
-}
-
-pub(crate) fn set_mode(path: &Path, mode: u32) -> Result<()> {
-    fs::set_permissions(path, fs::Permissions::from_mode(mode))
-        .wrap_err_with(|| format!("cannot set the mode of {}", path.display()))
 }
 
 #[cfg(test)]
@@ -368,7 +355,7 @@ mod tests {
 
         let mut earlier = serde_json::to_value(made).unwrap();
         earlier.as_object_mut().unwrap().remove("attesters");
-        fs::write(dir.join(super::super::FILE), earlier.to_string()).unwrap();
+        fs::write(dir.join(FILE), earlier.to_string()).unwrap();
         assert_eq!(init_testnet(dir, TestnetOptions::default(), us).unwrap().0.attesters, []);
         assert!(!has(ENV_FILE, "ATTESTER") && !has("prometheus/targets/sequencer.yml", "attester"));
     }

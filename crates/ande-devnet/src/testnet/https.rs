@@ -5,7 +5,8 @@ use std::{net::SocketAddr, path::Path};
 use ande_haproxy::Tls;
 use eyre::Result;
 
-use super::{SECRETS_DIR, certificate::self_signed, files::write_public};
+use super::{certificate::self_signed, parameters::SECRETS_DIR};
+use crate::files::write_public;
 
 /// File with the certificate chain and the private key, in [`SECRETS_DIR`].
 pub(super) const KEY_FILE: &str = "tls.pem";

@@ -1,21 +1,24 @@
-//! The contracts of a testnet and its validators in them.
+//! Launches a testnet: has its contracts deployed, and registers its validators.
 
 use std::path::Path;
 
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_contracts::AndeConsensus;
-use ande_deploy::nodes::keys::NodeKeys;
+use ande_deploy::{
+    Contracts, DeployPlan,
+    development::{STEPS, existing, local_sponsor},
+    nodes::keys::NodeKeys,
+};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
-use super::{L1_BLOCK_TIME_SECS, SECRETS_DIR, Testnet};
+use super::parameters::{L1_BLOCK_TIME_SECS, SECRETS_DIR, Testnet};
 use crate::{
     account::Account,
     anvil::{mine_in_intervals, mine_instantly},
-    bridge::{BridgeContracts, deploy_bridge},
-    contracts::{Contracts, DeployPlan, STEPS, deploy, existing, fund, register},
-    sponsor::{ensure_sponsor, local_sponsor},
+    local_contracts::{BridgeContracts, deploy, ensure_sponsor, has_gate},
+    staking::{fund, register},
 };
 
 /// Addresses of the deployed contracts.
@@ -58,16 +61,16 @@ pub async fn launch_testnet(
     let was_there = missing.is_empty();
     let contracts = if was_there {
         say("the contracts are already deployed and the validators are registered");
-        existing(&bank).await?
+        existing(bank.provider(), bank.address()).await?
     } else {
         mine_instantly(l1_url).await?;
-        let done = act(dir, l1_url, &testnet, &bank, &missing, say).await;
+        let done = deploy_and_register(dir, l1_url, &testnet, &bank, &missing, say).await;
         let back = mine_in_intervals(l1_url, L1_BLOCK_TIME_SECS).await;
         let contracts = done?;
         back?;
         contracts
     };
-    ensure_sponsor(l1_url, &bank, contracts.consensus).await?;
+    ensure_sponsor(l1_url, contracts.consensus).await?;
     Ok(TestnetContracts {
         token: contracts.token,
         consensus: contracts.consensus,
@@ -88,7 +91,7 @@ async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
     let consensus = AndeConsensus::new(testnet.consensus, bank.provider());
     let mut missing = Vec::new();
     for index in all {
-        let validator: &super::TestnetValidator = &testnet.validators[index];
+        let validator = &testnet.validators[index];
         let id = consensus.idOfSigner(validator.address).call().await;
         let id =
             id.wrap_err_with(|| format!("L1 has a different contract at {}", testnet.consensus))?;
@@ -106,7 +109,7 @@ async fn missing(testnet: &Testnet, bank: &Account) -> Result<Vec<usize>> {
     Ok(missing)
 }
 
-async fn act(
+async fn deploy_and_register(
     dir: &Path,
     l1_url: &str,
     testnet: &Testnet,
@@ -125,9 +128,14 @@ async fn act(
         first_height: 0,
         first_era: 0,
     };
-    let contracts = deploy(bank, &plan).await?;
+    ensure!(
+        !testnet.attesters.is_empty() || !has_gate(dir)? || bank.nonce().await? > STEPS,
+        "{} is from an earlier release and has no attesters, which a new bridge needs; create a \
+         new directory with `ande init testnet`",
+        dir.display()
+    );
     let committee = testnet.attesters.iter().map(|it| (it.address, it.endpoint.clone())).collect();
-    deploy_bridge(dir, bank, contracts.consensus, committee).await?;
+    let contracts = deploy(dir, l1_url, &plan, committee).await?;
     for index in missing {
         let validator = &testnet.validators[*index];
         say(&format!("registering {} ({})", validator.name, validator.address));

@@ -1,41 +1,31 @@
-//! The files and contracts of `docker-compose-testnet.yml`.
+//! The fixed parameters of a testnet, stored in its directory.
 
-mod certificate;
-mod contracts;
-mod files;
-mod https;
+use std::{path::Path, time::Duration};
 
-use std::{fs, path::Path, time::Duration};
-
-use alloy::{
-    primitives::{Address, B256},
-    signers::local::PrivateKeySigner,
-};
+use alloy::primitives::{Address, B256};
 use ande_config::Mode;
 use ande_haproxy::{TESTNET_NODES, TESTNET_RPC};
 use ande_primitives::NodeId;
 use eyre::{Context as _, Result, bail};
 use serde::{Deserialize, Serialize};
 
-pub use contracts::{TestnetContracts, launch_testnet};
-use files::SECRETS_DIR;
-pub(crate) use files::set_mode;
-pub use files::{ENV_FILE, Owner, init_testnet, testnet_portal};
-
 use ande_deploy::{
+    development::Addresses,
     fees::Fees,
     genesis::{Executor, L2_CHAIN_ID},
     nodes::node_config::{ChainConfig, Validators},
 };
 
 use crate::{
-    anvil::{BANK_KEY, L1_CHAIN_ID},
-    contracts::{Contracts, STAKE},
-    deployment::write_json,
-    node::node_name,
+    anvil::{L1_CHAIN_ID, bank_key},
+    files::write_json,
+    names::node_name,
+    staking::STAKE,
 };
 
-const FILE: &str = "testnet.json";
+/// Directory of the files that other users must not read.
+pub(super) const SECRETS_DIR: &str = "secrets";
+pub(super) const FILE: &str = "testnet.json";
 /// Time between L1 blocks in seconds; the compose file starts anvil with it.
 pub const L1_BLOCK_TIME_SECS: u64 = 1;
 
@@ -73,14 +63,14 @@ pub struct Testnet {
     pub rotation: u32,
     /// Windows per epoch.
     pub windows_per_epoch: u32,
-    /// The fee policy. A testnet of v0.2.0 or earlier has none.
+    /// The fee policy that the chain was created with, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fees: Option<Fees>,
     /// Whole tokens that each validator stakes.
     pub stake: u64,
     /// The validators in the order of their containers.
     pub validators: Vec<TestnetValidator>,
-    /// The bridge's attesters. A testnet of v0.2.0 or earlier has none.
+    /// The bridge's attesters. A stored testnet may have none.
     #[serde(default)]
     pub attesters: Vec<TestnetAttester>,
 }
@@ -111,15 +101,14 @@ pub struct TestnetValidator {
 
 impl Testnet {
     /// The testnet of these keys; what is not asked for is as it was `before`, or the default.
-    fn new(
+    pub(super) fn new(
         options: TestnetOptions,
         before: Option<&Self>,
         genesis_hash: B256,
         validators: Vec<TestnetValidator>,
         attesters: Vec<TestnetAttester>,
     ) -> Result<Self> {
-        let bank: PrivateKeySigner = BANK_KEY.parse()?;
-        let (consensus, coordinator) = Contracts::first_of(bank.address());
+        let Addresses { consensus, coordinator, .. } = Addresses::new(bank_key()?.address());
         Ok(Self {
             l1_chain_id: L1_CHAIN_ID,
             l2_chain_id: L2_CHAIN_ID,
@@ -146,7 +135,7 @@ impl Testnet {
     }
 
     /// Blocks per epoch, and the time between two of them.
-    fn epochs(&self) -> (u64, Duration) {
+    pub(super) fn epochs(&self) -> (u64, Duration) {
         let blocks = u64::from(self.rotation) * u64::from(self.windows_per_epoch);
         (blocks, Duration::from_millis(self.block_time_ms))
     }
@@ -160,17 +149,17 @@ impl Testnet {
         if !path.exists() {
             return Ok(None);
         }
-        let text = fs::read_to_string(&path)?;
+        let text = ande_keys::read_text(&path)?;
         let testnet = serde_json::from_str(&text);
         testnet.map(Some).wrap_err_with(|| format!("{} is corrupt", path.display()))
     }
 
-    fn save(&self, dir: &Path) -> Result<()> {
+    pub(super) fn save(&self, dir: &Path) -> Result<()> {
         write_json(&dir.join(FILE), self)
     }
 
     /// Returns the chain settings for the nodes' configuration.
-    fn chain(&self) -> ChainConfig {
+    pub(super) fn chain(&self) -> ChainConfig {
         ChainConfig {
             validators: Validators::Contract {
                 mode: Mode::Contract,
@@ -187,7 +176,7 @@ impl Testnet {
     }
 
     /// A chain cannot change its rules once its contracts may be deployed.
-    fn check_unchanged(&self, before: &Self, dir: &Path) -> Result<()> {
+    pub(super) fn check_unchanged(&self, before: &Self, dir: &Path) -> Result<()> {
         if self == before {
             return Ok(());
         }
@@ -219,11 +208,11 @@ impl Testnet {
 }
 
 /// Names of the nodes.
-fn names() -> impl Iterator<Item = String> {
+pub(super) fn names() -> impl Iterator<Item = String> {
     (0..TESTNET_NODES).map(node_name)
 }
 
 /// Returns the endpoint that a node registers.
-fn endpoint(name: &str) -> String {
+pub(super) fn endpoint(name: &str) -> String {
     format!("http://{name}:{TESTNET_RPC}")
 }

@@ -5,10 +5,10 @@ use std::{os::unix::fs::MetadataExt as _, path::PathBuf, time::Duration};
 use alloy::providers::Provider as _;
 use ande_client::{amount::wei, rpc::Rpc, wait::wait_until};
 use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSponsor, AndeTokenFactory};
-use ande_deploy::nodes::keys::NodeKeys;
+use ande_deploy::{DeployPlan, development::deploy, nodes::keys::NodeKeys};
 use ande_devnet::{
-    Account, Anvil, DeployPlan, Mode, OnOrphan, Owner, Ports, TestnetOptions, deploy, fund,
-    init_testnet, launch_testnet, register,
+    Account, Anvil, BANK_KEY, Mode, OnOrphan, Owner, Ports, TestnetOptions, fund, init_testnet,
+    launch_testnet, register,
 };
 use eyre::Result;
 
@@ -36,7 +36,7 @@ async fn four_validators_register_and_the_chain_survives_a_restart() -> Result<(
     anvil.start().await?;
     anvil.mine_instantly().await?;
     let bank = Account::bank(&anvil.url())?;
-    let contracts = deploy(&bank, &plan()).await?;
+    let contracts = deploy(&anvil.url().parse()?, &BANK_KEY.parse()?, &plan(), None).await?;
     let consensus = AndeConsensus::new(contracts.consensus, bank.provider());
     assert!(!consensus.launched().call().await?);
     let mut addresses = Vec::new();
@@ -83,7 +83,7 @@ async fn refused_registration_names_the_contracts_reason() -> Result<()> {
     anvil.start().await?;
     anvil.mine_instantly().await?;
     let bank = Account::bank(&anvil.url())?;
-    let contracts = deploy(&bank, &plan()).await?;
+    let contracts = deploy(&anvil.url().parse()?, &BANK_KEY.parse()?, &plan(), None).await?;
     let keys = NodeKeys::load_or_create(&dir.join("node-1"))?;
     fund(&bank, contracts.token, keys.address(), 999).await?;
     let error = register(&anvil.url(), &contracts, &keys, "http://127.0.0.1:8545", 999)

@@ -11,7 +11,7 @@ use std::{
 use alloy::primitives::{Address, B256, Bytes, U256, keccak256};
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_deploy::genesis::{Executor, write_genesis};
-use ande_devnet::{Anvil, BANK_KEY, L1_CHAIN_ID, Launch, OnOrphan, Ports, Process, node_binary};
+use ande_devnet::{Anvil, BANK_KEY, L1_CHAIN_ID, Launch, OnOrphan, Ports, Process};
 use ande_execution::state::{Account, AccountChange, BlockChanges, state_root};
 use ande_testkit::cast;
 use eyre::{ContextCompat as _, Result, bail, ensure};
@@ -52,15 +52,8 @@ fn spawn(dir: &Path) -> Result<(Process, Rpc)> {
         ("P2P__LISTEN", ports.p2p),
     ];
     let env = listeners.map(|(key, port)| (format!("ANDE_{key}"), format!("127.0.0.1:{port}")));
-    let process = Process::spawn(&Launch {
-        name: "node".into(),
-        program: node_binary()?,
-        args: vec!["--config".into(), "node.toml".into()],
-        dir: dir.into(),
-        env: env.into(),
-        log: dir.join("node.log"),
-        on_orphan: OnOrphan::Kill,
-    })?;
+    let launch = Launch::node("node", &dir.join("node.toml"), OnOrphan::Kill)?;
+    let process = Process::spawn(&Launch { env: env.into(), ..launch })?;
     Ok((process, Rpc::new(format!("http://127.0.0.1:{}", ports.rpc), Duration::from_secs(10))?))
 }
 

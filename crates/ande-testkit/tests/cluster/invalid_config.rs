@@ -2,7 +2,7 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::PathBuf, time::Duration};
 
-use ande_devnet::{Launch, Node, OnOrphan, Ports, Process, node_binary};
+use ande_devnet::{Launch, Node, OnOrphan, Ports, Process};
 use ande_keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE, write_secret};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
@@ -50,15 +50,8 @@ impl Attempt {
 
     /// Runs the node until it ends and checks exit code and message.
     async fn refused(&self, what: &str, code: i32, words: &[&str]) -> Result<()> {
-        let mut process = Process::spawn(&Launch {
-            name: what.to_owned(),
-            program: node_binary()?,
-            args: vec!["--config".into(), self.config().into()],
-            dir: self.dir.clone(),
-            env: Vec::new(),
-            log: self.dir.join("attempt.log"),
-            on_orphan: OnOrphan::Kill,
-        })?;
+        let launch = Launch::node(what, &self.config(), OnOrphan::Kill)?;
+        let mut process = Process::spawn(&Launch { log: self.dir.join("attempt.log"), ..launch })?;
         let status = process.wait(REFUSAL).await;
         let text = process.log_since_start();
         let status = status.map_err(|error| error.wrap_err(format!("{what}: {text}")))?;

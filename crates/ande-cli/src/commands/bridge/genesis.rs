@@ -5,7 +5,7 @@ use std::{fs::File, io::Write as _, path::PathBuf};
 
 use alloy::primitives::Address;
 use ande_client::{address::parse_address, amount::format_tokens, text::note};
-use ande_deploy::fees::Fees;
+use ande_deploy::{fees::Fees, gate::with_gate};
 use ande_execution::{BridgeLink, EvmGenesis};
 use ande_fees::MIN_SCHEDULED_GAS_LIMIT;
 use ande_forks::Fork;
@@ -78,7 +78,7 @@ impl GenesisArgs {
             "remove config.fees, and edit it in the output file instead; that does not change the \
              genesis hash"
         );
-        let text = ande_devnet::with_gate(text, link)?;
+        let text = with_gate(text, link)?;
         let genesis = EvmGenesis::from_json(&text)?;
         let can_follow_l1 =
             genesis.forks().at(0) >= Fork::Osaka && genesis.gas_limit() >= MIN_SCHEDULED_GAS_LIMIT;

@@ -1,51 +1,21 @@
-//! `ande network`: creates a network on a public L1 from one file, `network.toml`.
-//!
-//! The file determines every transaction. The deployer is an unused account, and each transaction
-//! has a fixed nonce, so all addresses are known before the genesis is built, the deployer's nonce
-//! is the progress, and no transaction can take effect twice.
-//!
-//! | Module | Purpose |
-//! |---|---|
-//! | `source`, `spec` | reading and validating `network.toml` |
-//! | `genesis`, `steps`, `contracts` | the genesis and the transactions that follow from the file |
-//! | `rehearsal`, `launch` | executing those transactions in a local EVM, for their gas and code |
-//! | `l1`, `history` | the file's checks against L1, and the transactions that L1 already has |
-//! | `init`, `plan`, `trust`, `apply`, `verify`, `explorer` | the commands |
-//! | `import` | the state of an existing chain as the genesis state |
+//! `ande network`: the arguments and the output of the commands that launch a network from
+//! `network.toml`. [`ande_deploy::network`] does the work.
 
 mod apply;
-mod contracts;
-mod explorer;
-mod genesis;
-mod history;
 mod import;
 mod init;
-mod l1;
-mod launch;
 mod plan;
-mod predeploys;
-mod rehearsal;
-pub(super) mod running_chain;
-mod source;
-mod spec;
-mod sponsor;
-mod steps;
-mod trust;
 mod verify;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
+use ande_deploy::network::SPEC_FILE;
 use clap::{Args, Subcommand};
-use eyre::{Context as _, Result};
+use eyre::Result;
 use url::Url;
 
 use self::{apply::ApplyArgs, import::ImportArgs, init::InitArgs, verify::VerifyArgs};
 use crate::output::Output;
-
-/// The usual name of the file that describes a network.
-const SPEC_FILE: &str = "network.toml";
-/// The deployer's key file, which `init` writes beside [`SPEC_FILE`].
-const KEY_FILE: &str = "deployer.key";
 
 /// The subcommands of `ande network`.
 #[derive(Debug, Subcommand)]
@@ -98,13 +68,6 @@ pub(crate) struct Target {
     l1_rpc: Url,
 }
 
-impl Target {
-    /// Returns the path of a file in the network's directory.
-    fn beside(&self, name: &str) -> PathBuf {
-        self.file.with_file_name(name)
-    }
-}
-
 impl NetworkCommand {
     pub(crate) async fn run(self, output: Output) -> Result<()> {
         match self {
@@ -115,16 +78,4 @@ impl NetworkCommand {
             Self::Verify(args) => Box::pin(args.run(output)).await,
         }
     }
-}
-
-/// Writes a file so that a crash leaves either its old or its new content.
-fn write_durably(path: &Path, text: &str) -> Result<()> {
-    let write = || {
-        let draft = path.with_extension("new");
-        std::fs::write(&draft, text)?;
-        std::fs::File::open(&draft)?.sync_all()?;
-        std::fs::rename(&draft, path)?;
-        ande_disk::sync_parent(path)
-    };
-    write().wrap_err_with(|| format!("cannot write {}", path.display()))
 }

@@ -1,108 +1,99 @@
-//! `ande network verify`: compares L1 and `network.json` with what follows from `network.toml`.
+//! Compares L1 and `network.json` with what follows from `network.toml`.
 
+mod findings;
 mod state;
 
-use std::{collections::BTreeSet, fmt::Write as _, path::PathBuf};
+use std::{collections::BTreeSet, path::Path};
 
+use alloy::primitives::B256;
 use ande_client::text::{note, plain};
 use ande_config::NetworkFile;
-use clap::Args;
 use eyre::Result;
-use serde::Serialize;
 use serde_json::Value;
+use url::Url;
 
+pub use self::findings::Findings;
 use super::{
-    Target, explorer,
-    genesis::predeploys_in,
+    explorer,
+    genesis::{missing_note, predeploys_in},
+    l1_checks,
+    launch::Launch,
+    optional_steps, validate,
+};
+use crate::{
     history::{self, Journal},
     l1::L1,
-    launch::Launch,
-    plan::missing_note,
-    source::Source,
-    spec::Spec,
 };
-use crate::output::{BadNews, Output};
 
-/// The arguments of `ande network verify`.
-#[derive(Debug, Args)]
-pub(crate) struct VerifyArgs {
-    #[command(flatten)]
-    target: Target,
-    /// Also write the compiler input, compiler version and constructor arguments that a block
-    /// explorer needs into this directory
-    #[arg(long, value_name = "DIR")]
-    explorer: Option<PathBuf>,
-    /// The unpacked npm package @openzeppelin/contracts, whose sources --explorer includes
-    #[arg(long, value_name = "DIR", default_value = "node_modules/@openzeppelin/contracts")]
-    openzeppelin: PathBuf,
+/// What a verification compared, and what it found.
+#[derive(Debug)]
+pub struct Verification {
+    /// The differences and notes.
+    pub findings: Findings,
+    /// The number of deployment transactions.
+    pub transactions: usize,
+    /// The number of contracts.
+    pub contracts: usize,
+    /// The hash of block 0 that follows from the file.
+    pub genesis_hash: B256,
 }
 
-/// The result of a comparison, in whole sentences.
-#[derive(Debug, Default, Serialize)]
-pub(super) struct Findings {
-    pub(super) differences: Vec<String>,
-    /// Facts that a user should know, and that do not contradict the file.
-    notes: Vec<String>,
-}
-
-impl VerifyArgs {
-    pub(super) async fn run(self, output: Output) -> Result<()> {
-        let source = Source::open(&self.target.file)?;
-        let spec = Spec::read(&source)?;
-        let published = NetworkFile::read(&self.target.beside(NetworkFile::NAME))?;
-        let l1 = L1::connect(&self.target.l1_rpc, &source, &spec).await?;
-        let predeploys = predeploys_in(published.genesis.get(), spec.chain_id)?;
-        let launch = Launch::new(spec, &predeploys, l1.is_amsterdam)?;
-        if let Some(dir) = &self.explorer {
-            explorer::write(&launch, &self.openzeppelin, dir)?;
-            note(&format!("wrote the files for an explorer to {}", dir.display()));
-        }
-
-        note("checking the deployment transactions");
-        let sent = history::read(&l1, &launch, &Journal::open(&self.target)?).await?;
-        let first_block = sent.first().map_or(published.l1_deployment_block, |it| it.block);
-        let mut differences = of_network_file(&launch.network_file(first_block)?, &published)?;
-        differences.extend(sent.iter().filter_map(|it| it.fault.clone()));
-        let (done, count) = (sent.len(), launch.steps.len());
-        if done < count {
-            differences.push(format!("the deployer has sent only {done} of {count} transactions"));
-        }
-        note("checking code, parameters and roles");
-        let mut findings = of_contracts(&l1, &launch, first_block).await?;
-        findings.differences.splice(..0, differences);
-        if !launch.genesis.missing.is_empty() {
-            findings.notes.push(missing_note(&launch.genesis.missing));
-        }
-        output.show(&findings, |findings| findings.text(&launch))?;
-        if findings.differences.is_empty() { Ok(()) } else { Err(BadNews.into()) }
+/// Verifies the network that `file` describes. `explorer` is the directory that receives the files
+/// for a block explorer, and that of the package `@openzeppelin/contracts`.
+///
+/// # Errors
+/// A file is invalid, or L1 does not respond. A difference is no error.
+pub async fn verify(
+    file: &Path,
+    l1_rpc: &Url,
+    explorer: Option<(&Path, &Path)>,
+) -> Result<Verification> {
+    let (source, mut spec) = validate::read(file)?;
+    let published = NetworkFile::read(&file.with_file_name(NetworkFile::NAME))?;
+    let l1 = l1_checks::connect(l1_rpc, &source, &spec).await?;
+    let journal = Journal::open(file)?;
+    let unrequested = optional_steps::add_sent(&l1, &journal, &mut spec).await?;
+    let predeploys = predeploys_in(published.genesis.get(), spec.chain_id)?;
+    let launch = Launch::new(spec, &predeploys, l1.is_amsterdam)?;
+    if let Some((dir, openzeppelin)) = explorer {
+        explorer::write(&launch, openzeppelin, dir)?;
+        note(&format!("wrote the files for an explorer to {}", dir.display()));
     }
-}
 
-impl Findings {
-    fn text(&self, launch: &Launch) -> String {
-        let mut text = String::new();
-        for (label, lines) in [("differs", &self.differences), ("note", &self.notes)] {
-            for line in lines {
-                let _ = writeln!(text, "{label}: {line}");
-            }
-        }
-        if self.differences.is_empty() {
-            let _ = writeln!(
-                text,
-                "The {} transactions, the code of {} contracts, the parameters, the roles and the \
-                 genesis {} are those of the file.\nThe deployer has no power, and left no role or \
-                 operation behind.",
-                launch.steps.len(),
-                launch.code.len(),
-                launch.genesis.hash
-            );
-        }
-        text
+    note("checking the deployment transactions");
+    let sent = history::read(&l1, &journal, launch.spec.deployer, &launch.steps).await?;
+    let first_block = sent.first().map_or(published.l1_deployment_block, |it| it.block);
+    let mut differences = compare_network_file(&launch.network_file(first_block)?, &published)?;
+    differences.extend(sent.iter().filter_map(|it| it.fault.clone()));
+    let (done, count) = (sent.len(), launch.steps.len());
+    if done < count {
+        differences.push(format!("the deployer has sent only {done} of {count} transactions"));
     }
+    note("checking code, parameters and roles");
+    let mut findings = compare_contracts(&l1, &launch, first_block).await?;
+    findings.differences.splice(..0, differences);
+    if !launch.genesis.missing.is_empty() {
+        findings.notes.push(missing_note(&launch.genesis.missing));
+    }
+    for name in unrequested {
+        findings
+            .notes
+            .push(format!("the deployment also has {name}, which the file does not ask for"));
+    }
+    Ok(Verification {
+        findings,
+        transactions: count,
+        contracts: launch.code.len(),
+        genesis_hash: launch.genesis.hash,
+    })
 }
 
 /// Compares the code, parameters and roles on L1. The deployment started in `first_block`.
-pub(super) async fn of_contracts(l1: &L1, launch: &Launch, first_block: u64) -> Result<Findings> {
+pub(super) async fn compare_contracts(
+    l1: &L1,
+    launch: &Launch,
+    first_block: u64,
+) -> Result<Findings> {
     let mut findings = Findings::default();
     for (address, expected) in &launch.code {
         let found = l1.client.code(*address).await?;
@@ -125,7 +116,10 @@ pub(super) async fn of_contracts(l1: &L1, launch: &Launch, first_block: u64) -> 
 }
 
 /// Names each value of `found` that differs from `expected`.
-pub(super) fn of_network_file(expected: &NetworkFile, found: &NetworkFile) -> Result<Vec<String>> {
+pub(super) fn compare_network_file(
+    expected: &NetworkFile,
+    found: &NetworkFile,
+) -> Result<Vec<String>> {
     let json = |file: &NetworkFile| -> Result<Value> {
         Ok(serde_json::from_str(&serde_json::to_string(file)?)?)
     };

@@ -1,6 +1,6 @@
 //! Compares the parameters and roles that the contracts have now with those of the file.
 
-use std::{collections::BTreeSet, fmt::Debug};
+use std::collections::BTreeSet;
 
 use alloy::{
     primitives::{Address, B256, U256, keccak256},
@@ -15,12 +15,11 @@ use ande_contracts::{
 use ande_l1::LogSpan;
 use eyre::Result;
 
-use super::Findings;
-use crate::commands::network::{
+use super::findings::Findings;
+use crate::{
     contracts::AndeTimelock::{self, CallScheduled, RoleGranted},
     l1::L1,
-    launch::Launch,
-    steps::executors,
+    network::{launch::Launch, steps::executors},
 };
 
 /// Adds each difference to `findings`. The deployment started in `first_block`.
@@ -34,14 +33,6 @@ pub(super) async fn compare(
     timelock(l1, launch, &logs, findings).await?;
     consensus(l1, launch, &logs, findings).await?;
     bridge(l1, launch, findings).await
-}
-
-impl Findings {
-    fn expect<T: PartialEq + Debug>(&mut self, what: &str, found: &T, expected: &T) {
-        if found != expected {
-            self.differences.push(format!("{what} is {found:?}, expected {expected:?}"));
-        }
-    }
 }
 
 /// Returns the events that name accounts, operations and pending changes, which the contracts cannot list.

@@ -13,8 +13,8 @@ use alloy::{
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_contracts::AndeSponsor;
 use ande_delay::DelayProof;
-use ande_deploy::genesis::L2_CHAIN_ID;
-use ande_devnet::{Account, SignedTransaction, Wallet, local_sponsor};
+use ande_deploy::{development::local_sponsor, genesis::L2_CHAIN_ID};
+use ande_devnet::{Account, SignedTransaction, Wallet};
 use ande_primitives::SignedAcceptance;
 use ande_testkit::{Plan, TestCluster, json_in};
 use eyre::{ContextCompat as _, Result, ensure};

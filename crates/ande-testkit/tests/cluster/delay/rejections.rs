@@ -9,8 +9,7 @@ use alloy::{
 };
 use ande_contracts::{AndeSponsor, Reverted};
 use ande_delay::{DelayProof, MAX_PROOF_BYTES};
-use ande_deploy::genesis::L2_CHAIN_ID;
-use ande_devnet::local_sponsor;
+use ande_deploy::{development::local_sponsor, genesis::L2_CHAIN_ID};
 use ande_primitives::{CommitSignature, Domain, SignedAcceptance, ValidatorKey};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};

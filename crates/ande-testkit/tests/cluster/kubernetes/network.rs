@@ -5,12 +5,12 @@ use std::{fs, path::Path};
 use alloy::primitives::utils::parse_ether;
 use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
 use ande_deploy::{
+    DeployPlan,
+    development::deploy,
     genesis::{Executor, L2_CHAIN_ID, genesis_file, write_genesis},
     nodes::keys::NodeKeys,
 };
-use ande_devnet::{
-    Account, Anvil, DeployPlan, L1_CHAIN_ID, Mode, OnOrphan, deploy, fund, register,
-};
+use ande_devnet::{Account, Anvil, BANK_KEY, L1_CHAIN_ID, Mode, OnOrphan, fund, register};
 use eyre::Result;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
@@ -38,7 +38,7 @@ pub(super) async fn launch(dir: &Path, validators: &[(&str, String)]) -> Result<
         first_height: 0,
         first_era: 0,
     };
-    let contracts = deploy(&bank, &plan).await?;
+    let contracts = deploy(&anvil.url().parse()?, &BANK_KEY.parse()?, &plan, None).await?;
     for (name, endpoint) in validators {
         let keys = NodeKeys::load_or_create(&dir.join(name))?;
         let poster = ande_keys::create_validator_key(&dir.join(name).join("poster.key"))?;

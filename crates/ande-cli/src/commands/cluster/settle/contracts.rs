@@ -3,22 +3,20 @@
 use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
+    signers::local::PrivateKeySigner,
 };
 use ande_config::{ClusterConfig, NodeConfig};
-use ande_contracts::{AndeConsensus, AndeToken, RunningChainCoordinator};
-use ande_devnet::{Account, Contracts, DeployPlan};
+use ande_contracts::{AndeConsensus, RunningChainCoordinator};
+use ande_deploy::{Contracts, DeployPlan, Profile, running_chain};
 use eyre::{Context as _, Result, ensure};
 
-use super::{Settle, profile::Profile};
+use super::Settle;
 use crate::{
     commands::validator::owner::Owner,
     deployment::{Deployment, signer},
     sender::Sender,
     voting_key,
 };
-
-/// The ether with which a stake's owner pays for its registration: 0.05 ETH.
-const REGISTRATION_ETHER: u64 = 50_000_000_000_000_000;
 
 /// Returns the addresses of the members' voting keys.
 pub(super) fn signers(cluster: &ClusterConfig) -> Vec<Address> {
@@ -31,7 +29,7 @@ impl Settle {
         &self,
         config: &NodeConfig,
         last: &ClusterConfig,
-        (owner, profile): (&Account, Profile),
+        (owner, profile): (&PrivateKeySigner, Profile),
         stake_owners: &[Address],
         latest: u64,
     ) -> Result<()> {
@@ -47,45 +45,27 @@ impl Settle {
         };
         // The coordinator fixes the plan.
         let (_, coordinator) = profile.addresses(owner.address());
-        if owner.provider().get_code_at(coordinator).await?.is_empty() {
+        if ande_client::provider::provider(&self.l1_rpc)?.get_code_at(coordinator).await?.is_empty()
+        {
             let obstacles = self.obstacles(config, last, latest).await;
             let reasons: Vec<_> = obstacles.iter().map(|error| format!("{error:#}")).collect();
             ensure!(reasons.is_empty(), "{}", reasons.join("\n"));
         }
-        profile.deploy(owner, &plan, stake_owners).await
+        profile.deploy(&self.l1_rpc, owner, &plan, stake_owners).await
     }
 
     /// Gives each unregistered member ether for posting, and its stake's owner what it needs to register.
     pub(super) async fn equip(
         &self,
         last: &ClusterConfig,
-        owner: &Account,
+        owner: &PrivateKeySigner,
         contracts: &Contracts,
     ) -> Result<()> {
-        let consensus = AndeConsensus::new(contracts.consensus, owner.provider());
-        let token = AndeToken::new(contracts.token, owner.provider());
-        let stake = U256::from(consensus.config().call().await?.minStake);
-        for (index, signer) in signers(last).into_iter().enumerate() {
-            if consensus.idOfSigner(signer).call().await? != 0 {
-                continue;
-            }
-            let holder = self.stake_owners.get(index).copied().unwrap_or(signer);
-            if !consensus.isAllowed(holder).call().await? {
-                let call = consensus.setAllowed(holder, true);
-                owner.send("setAllowed", call.into_transaction_request()).await?;
-            }
-            if token.balanceOf(holder).call().await? < stake {
-                let call = token.transfer(holder, stake);
-                owner.send("transfer the stake", call.into_transaction_request()).await?;
-            }
-            let gas = U256::from(REGISTRATION_ETHER).min(self.ether);
-            for (account, ether) in [(signer, self.ether), (holder, gas)] {
-                if owner.provider().get_balance(account).await? < ether {
-                    owner.send_ether(account, ether).await?;
-                }
-            }
-        }
-        Ok(())
+        let with_holder = |(index, signer): (usize, Address)| {
+            (signer, self.stake_owners.get(index).copied().unwrap_or(signer))
+        };
+        let members: Vec<_> = signers(last).into_iter().enumerate().map(with_holder).collect();
+        running_chain::equip(&self.l1_rpc, owner, contracts, &members, self.ether).await
     }
 
     /// Finds the contracts and their first height, and checks that this chain can still use them.
@@ -153,7 +133,10 @@ impl Settle {
             Some(keystore) => self.password.open(keystore)?,
             None => {
                 let remedy = "name the owner of this member's stake with --stake-keystore";
-                ensure!(profile == Profile::Test, "this member is not registered yet: {remedy}");
+                ensure!(
+                    profile == Profile::Development,
+                    "this member is not registered yet: {remedy}"
+                );
                 voting_key::local(config, remedy)?
             }
         };

@@ -3,7 +3,6 @@
 mod checks;
 mod contracts;
 mod plan;
-mod profile;
 
 use std::{
     fs,
@@ -19,7 +18,7 @@ use alloy::{
 use ande_client::{address::parse_address, amount::parse_tokens, send::refused, text::note};
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
-use ande_devnet::{Account, Contracts};
+use ande_deploy::{Contracts, Profile};
 use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
 use clap::Args;
@@ -32,7 +31,6 @@ use self::{
     checks::{check_bridge, check_genesis, check_history, check_order},
     contracts::signers,
     plan::{lines, steps},
-    profile::Profile,
 };
 use super::{
     members::{local_provider, rpc, voters},
@@ -144,7 +142,7 @@ impl Settle {
         if self.dry_run {
             let first = self.first_height(&config, latest)?;
             if self.owner_key.is_some() {
-                let profile = Profile::of(&self.l1_rpc).await;
+                let profile = Profile::for_l1(&self.l1_rpc).await;
                 let owners = profile.map(|it| it.stake_owners(&self.stake_owners, &signers(&last)));
                 // An L1 that does not respond is among the obstacles.
                 let wrong_owners = owners.ok().and_then(Result::err);
@@ -156,9 +154,8 @@ impl Settle {
             return output.show(&steps(&last, first, bridge), |steps| lines(steps));
         }
         let owner = self.owner_key.as_deref().map(read_validator_key).transpose()?;
-        let owner =
-            owner.map(|key| Account::new(self.l1_rpc.as_str(), signer(&key))).transpose()?;
-        let profile = Profile::of(&self.l1_rpc).await?;
+        let owner = owner.as_ref().map(signer);
+        let profile = Profile::for_l1(&self.l1_rpc).await?;
         let configured = config.later_contract.as_ref().map(|later| later.l1.consensus);
         let made = owner.as_ref().map(|owner| profile.addresses(owner.address()).0);
         let consensus = made.or(self.consensus).or(configured);
@@ -290,7 +287,7 @@ impl Settle {
     async fn check_wait(&self, config: &NodeConfig, latest: u64) -> Result<()> {
         let blocks = self.first_height(config, latest)? - latest;
         let heartbeat = config.chain.heartbeat.max(config.chain.block_time);
-        Profile::of(&self.l1_rpc).await?.check_wait(blocks, heartbeat)
+        Profile::for_l1(&self.l1_rpc).await?.check_wait(blocks, heartbeat)
     }
 
     /// Returns the first epoch boundary that the chain cannot reach within `--in`.
