@@ -24,9 +24,9 @@ const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Deposits {
     /// The number of messages.
-    pub(crate) count: u64,
+    pub count: u64,
     /// The gate's `arrivedHash` after these messages.
-    pub(crate) hash: B256,
+    pub hash: B256,
 }
 
 impl Deposits {

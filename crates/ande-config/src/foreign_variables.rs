@@ -18,15 +18,10 @@ const PROGRAMS: [&str; 10] = [
 
 /// Variables of `contracts/script`. Operators often start a node from the shell that they deployed
 /// from.
-const DEPLOYMENT: [&str; 28] = [
-    "ATTESTERS",
-    "ATTESTER_THRESHOLD",
-    "ATTESTER_URLS",
+const DEPLOYMENT: [&str; 16] = [
     "AUTO_LAUNCH",
-    "CONSENSUS",
     "FIRST_ERA",
     "FIRST_HEIGHT",
-    "GUARDIAN",
     "L2_CHAIN_ID",
     "L2_GENESIS_HASH",
     "MAX_VALIDATORS",
@@ -38,14 +33,7 @@ const DEPLOYMENT: [&str; 28] = [
     "ROTATION_INTERVAL",
     "SCHEDULE",
     "SCHEDULE_WEIGHTED",
-    "SETTLEMENT_CHAIN_ID",
-    "SLASH_SINK",
-    "STAKE_TOKEN",
-    "TIMELOCK_DELAY",
-    "TIMELOCK_EXECUTORS",
-    "TIMELOCK_PROPOSERS",
     "TIMEOUT_BLOCKS",
-    "VALIDATORS",
     "WINDOWS_PER_EPOCH",
 ];
 

@@ -165,7 +165,7 @@ mod tests {
             height: context::Height(7),
             round: Round::new(0),
             value: NilOrVal::Nil,
-            signer: context::Address(key(index).address()),
+            signer: crate::validator_address::Address(key(index).address()),
         };
         let signature = EngineSignature::of_vote(Signature::from_bytes([index + 1; 65]));
         let mut entry = Vec::new();

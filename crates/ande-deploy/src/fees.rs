@@ -128,8 +128,8 @@ pub fn testnet_schedule(surplus_to: Address) -> Value {
 /// block time do not exceed, so that no load raises the floor.
 pub fn devnet_schedule(surplus_to: Address) -> Value {
     let mut schedule = testnet_schedule(surplus_to);
-    schedule[0]["gasTarget"] = (10 * ande_node::REACHABLE_GAS_LIMIT).into();
-    schedule[0]["byteTarget"] = ande_node::REACHABLE_GAS_LIMIT.into();
+    schedule[0]["gasTarget"] = (10 * ande_preflight::REACHABLE_GAS_LIMIT).into();
+    schedule[0]["byteTarget"] = ande_preflight::REACHABLE_GAS_LIMIT.into();
     schedule
 }
 

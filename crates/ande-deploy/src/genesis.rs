@@ -121,7 +121,7 @@ pub fn write_genesis_of(
 
 /// Like [`write_genesis`], for a publicly reachable chain, whose base fee rises under load.
 pub fn write_public_genesis(dir: &Path) -> Result<B256> {
-    write(dir, &genesis(Fork::LATEST, L2_CHAIN_ID, ande_node::REACHABLE_GAS_LIMIT)?)
+    write(dir, &genesis(Fork::LATEST, L2_CHAIN_ID, ande_preflight::REACHABLE_GAS_LIMIT)?)
 }
 
 /// Replaces the text of the genesis in `dir`, and returns the new hash of block 0.

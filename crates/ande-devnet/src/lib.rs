@@ -58,7 +58,7 @@ mod transaction;
 pub use account::{Account, wait_for_receipt};
 pub use ande_config::Mode;
 pub use ande_forks::Fork;
-pub use ande_node::REACHABLE_GAS_LIMIT;
+pub use ande_preflight::REACHABLE_GAS_LIMIT;
 pub use anvil::{Anvil, BANK_KEY, L1_CHAIN_ID, L1_FINAL_AFTER};
 pub use cluster::{Cluster, ClusterConfig};
 pub use command::{Options, Voice, operate};

@@ -6,7 +6,7 @@ use std::{
 };
 
 use alloy::primitives::Address;
-use ande_node::{PORTAL_INDEX, PORTAL_PATH};
+use ande_rpc::{PORTAL_INDEX, PORTAL_PATH};
 use eyre::{Context as _, ContextCompat as _, Result};
 use serde::Serialize;
 use serde_json::json;

@@ -40,7 +40,6 @@ mod error;
 mod node;
 mod restart;
 
-pub use ande_rpc::{PORTAL_INDEX, PORTAL_PATH};
 pub use cli::{exit_codes, main, parse_arguments};
 pub use error::{EXIT_CODES, NodeError};
 

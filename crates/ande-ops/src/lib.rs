@@ -4,7 +4,7 @@
 //! [`nodes`] finds the nodes of a chain and reads their status. [`diagnosis`] explains a stall from
 //! those responses, [`doctor`] checks one node's setup, and [`delay`] proves that a transaction is
 //! being delayed. [`drain`], [`leadership`], [`cluster`] and [`signer`] change a running chain, after
-//! [`fitness`] has shown that the change will not stall it. [`startup`] and [`registration`] check a
+//! [`fitness`] has shown that the change will not stall it. [`registration`] checks a
 //! node before its owner sends a transaction.
 //!
 //! Responses of nodes are untrusted, so their text is made printable before it enters a result.
@@ -21,4 +21,3 @@ pub mod leadership;
 pub mod nodes;
 pub mod registration;
 pub mod signer;
-pub mod startup;

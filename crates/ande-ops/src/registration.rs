@@ -16,6 +16,7 @@ use ande_client::{
     voting_key,
 };
 use ande_config::NodeConfig;
+use ande_deploy::nodes::start_check::check_node_starts;
 use ande_haproxy::{Backend, Trust};
 use ande_http_client::is_loopback;
 use ande_l1::L1Client;
@@ -25,7 +26,6 @@ use url::Url;
 use crate::{
     fitness::{Fitness, Role},
     nodes::{ask_one, direct_client},
-    startup::check_node_starts,
 };
 
 /// Timeout for the status of the validator's node.

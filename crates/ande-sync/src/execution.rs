@@ -4,7 +4,7 @@
 use std::{fmt, sync::Arc};
 
 use alloy_primitives::B256;
-use ande_bridge::{ExitRetention, exit_height_to_keep};
+use ande_bridge::{Deposits, ExitRetention, exit_height_to_keep};
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::{
     ClientStatus, ClientTimeouts, EmbeddedExecutor, EvmConfig, EvmReader, ExecutionClient,
@@ -214,6 +214,19 @@ pub async fn open(
         evm: Some(evm),
         client,
     })
+}
+
+/// Reads which deposits have arrived up to the last stored block. No node may be using the data
+/// directory.
+pub(crate) async fn arrived_deposits(
+    config: &NodeConfig,
+    store: &Store,
+) -> Result<Deposits, SyncError> {
+    let senders = Arc::new(SenderCache::new());
+    let execution = open(Genesis::read(config)?, None, config, store, senders).await?;
+    let arrived = execution.reader().map(|evm| Deposits::arrived(&evm, store.latest().0));
+    execution.close().await;
+    Ok(arrived.transpose()?.unwrap_or_default())
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use alloy_primitives::B256;
 use ande_batcher::{DerivationSource, L1Derivation, PostedBlocks};
-use ande_bridge::{DepositCheck, Deposits, audit_deposits};
+use ande_bridge::{DepositCheck, audit_deposits};
 use ande_config::{Genesis, NodeConfig, data_layer, genesis_hash};
 use ande_l1::{BlobSource, L1Reader, read_beginning};
 use ande_membership::{MembershipError, begin_contract_phase_offline, chain_identity, present};
@@ -150,15 +150,8 @@ async fn check_deposits(
     store: &Store,
     on_progress: impl FnMut(u64, u64),
 ) -> Result<Option<DepositCheck>, SyncError> {
-    let genesis = Genesis::read(config)?;
-    let Some(bridge) = genesis.bridge() else { return Ok(None) };
-    let execution =
-        execution::open(genesis, None, config, store, Arc::new(SenderCache::new())).await?;
-    let arrived = execution.reader().map(|evm| Deposits::arrived(&evm, store.latest().0));
-    execution.close().await;
-    // The audit may take long, and does not need the state.
-    drop(execution);
-    let arrived = arrived.transpose()?.unwrap_or_default();
+    let Some(bridge) = Genesis::read(config)?.bridge() else { return Ok(None) };
+    let arrived = execution::arrived_deposits(config, store).await?;
     Ok(Some(audit_deposits(&config.l1, reader, store, bridge, arrived, on_progress).await?))
 }
 

@@ -3,10 +3,11 @@
 use alloy::{providers::Provider as _, sol_types::SolCall as _};
 use ande_client::{send::Call, sender::Sender};
 use ande_contracts::AndeBridge;
-use ande_l1::{RootRecord, collect_attestations};
+use ande_l1::RootRecord;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 
 use super::{connection::BridgeClient, l1_bridge::L1Bridge};
+use crate::collect_attestations;
 
 impl BridgeClient {
     /// Requests the `record` call for a batch, by default for the newest settled one.

@@ -31,7 +31,7 @@ impl ConfigCommand {
                 let config = ande_config::load(&file.path, &Overrides::default())?;
                 let genesis = ande_config::genesis_hash(&config)?;
                 ande_membership::check_fallback(&config).await?;
-                let remarks = ande_node::remarks(&config);
+                let remarks = ande_preflight::remarks(&config);
                 remarks.iter().for_each(|remark| note(remark));
                 let answer = json!({ "usable": true, "genesis_hash": genesis, "remarks": remarks });
                 output.show(&answer, |_| {

@@ -3,8 +3,9 @@
 use std::{path::PathBuf, time::Duration};
 
 use alloy::{primitives::B256, providers::Provider as _};
+use ande_bridge::DepositCheck;
 use ande_client::wait::wait_until;
-use ande_sync::{DepositCheck, Rebuilt, rebuild};
+use ande_sync::{Rebuilt, rebuild};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;

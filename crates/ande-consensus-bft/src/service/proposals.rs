@@ -23,7 +23,7 @@ use super::{
 use crate::{
     address::node_id,
     assembly::{Assembled, HEIGHT_WINDOW, Owner},
-    context::{self, BlockHash, Ctx, Proposal},
+    context::{BlockHash, Ctx, Proposal},
     wire::{Init, ProposalPart},
 };
 

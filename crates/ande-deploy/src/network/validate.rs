@@ -8,7 +8,7 @@ use ande_config::{NetworkSettings, RawData};
 use ande_contracts::AndeBridge::Committee;
 use ande_fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
 use ande_l1::Finality;
-use ande_node::REACHABLE_GAS_LIMIT;
+use ande_preflight::REACHABLE_GAS_LIMIT;
 use ande_sync::GenesisStateFile;
 use eyre::Result;
 use serde_json::{Map, Value, json};

@@ -12,7 +12,7 @@ use std::{
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_execution::{EvmGenesis, ImportedState};
-use ande_keys::ADMIN_TOKEN_FILE;
+use ande_keys::{ADMIN_TOKEN_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_primitives::NodeId;
 use ande_sync::GenesisStateFile;
 use eyre::{Context as _, Result, bail, ensure};
@@ -21,8 +21,6 @@ use serde_json::Value;
 use url::Url;
 
 pub use self::genesis::{check_cluster_genesis, write_cluster_genesis};
-use ande_keys::{NODE_KEY_FILE, VALIDATOR_KEY_FILE};
-
 use self::listeners::listeners;
 use crate::{
     fees::Fees,
@@ -221,7 +219,7 @@ fn given(path: &Path, is_new: bool) -> Result<(String, EvmGenesis)> {
     let name = || path.display().to_string();
     let text = ande_keys::read_text(path).wrap_err_with(name)?;
     let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
-    if let Some(risk) = ande_node::genesis_risk(&genesis).filter(|_| is_new) {
+    if let Some(risk) = ande_preflight::genesis_risk(&genesis).filter(|_| is_new) {
         bail!("{}: {risk}", name());
     }
     Ok((text.to_string(), genesis))
@@ -287,7 +285,7 @@ mod tests {
         assert_eq!(configs[2].rpc.listen, "0.0.0.0:8547".parse().unwrap());
         assert!(configs[0].pool.min_tip > 0);
         let gas_limit = crate::genesis::read_genesis(dir.path()).unwrap().unwrap().gas_limit();
-        assert_eq!(gas_limit, ande_node::REACHABLE_GAS_LIMIT);
+        assert_eq!(gas_limit, ande_preflight::REACHABLE_GAS_LIMIT);
         let of_first = machines[0].dir.join(GENESIS_FILE);
         let genesis = fs::read_to_string(&of_first).unwrap() + "\n";
         fs::write(&of_first, &genesis).unwrap();

@@ -3,7 +3,7 @@
 use ande_client::text::note;
 use ande_config::NodeConfig;
 use ande_l1::{DeploymentError, Timing, check_timing};
-use ande_node::NodeError;
+use ande_preflight::PreflightError;
 use ande_primitives::with_causes;
 use eyre::{Result, bail};
 
@@ -38,16 +38,18 @@ pub(super) enum StartProblem {
 /// The genesis cannot be read.
 pub(super) async fn start_problem(config: &NodeConfig) -> Result<Option<StartProblem>> {
     let genesis = ande_config::genesis_hash(config)?;
-    let Err(error) = ande_node::check_settlement(config, genesis).await else { return Ok(None) };
+    let Err(error) = ande_preflight::check_settlement(config, genesis).await else {
+        return Ok(None);
+    };
     let starts = match &error {
-        NodeError::UnsafeContract(_)
-        | NodeError::Deployment(
+        PreflightError::UnsafeContract(_)
+        | PreflightError::Deployment(
             DeploymentError::HaltTooSoon { .. }
             | DeploymentError::NoFinalBlock(_)
             | DeploymentError::NoBlobs,
         ) => true,
         // A node rejects only timing that no L1 could meet.
-        NodeError::Timing(_) => {
+        PreflightError::Timing(_) => {
             let reader = ande_l1::L1Reader::connect(config.l1.clone())?;
             let contract = reader.check_deployment(config.chain.l2_chain_id, genesis).await?;
             let at_best = Timing::at_best(

@@ -9,7 +9,7 @@ use ande_deploy::{
     nodes::node_config::NodeSettings,
 };
 use ande_forks::Fork;
-use ande_node::REACHABLE_GAS_LIMIT;
+use ande_preflight::REACHABLE_GAS_LIMIT;
 use clap::Args;
 use eyre::{Result, ensure};
 

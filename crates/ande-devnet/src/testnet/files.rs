@@ -23,7 +23,7 @@ use ande_haproxy::{
 };
 use ande_keys::{ADMIN_TOKEN_FILE, ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_monitoring::{follower_target, targets_file};
-use ande_node::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
+use ande_preflight::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
 use eyre::{Context as _, Result, ensure};
 
 use super::{
@@ -293,7 +293,7 @@ mod tests {
         let (genesis, _) = init("usual", None).unwrap();
         let fees = genesis.fees().at(0).unwrap();
         assert_eq!((fees.idle_interval_ms, fees.surplus_to), (0, local_surplus().unwrap()));
-        assert_eq!(genesis.gas_limit(), ande_node::REACHABLE_GAS_LIMIT);
+        assert_eq!(genesis.gas_limit(), ande_preflight::REACHABLE_GAS_LIMIT);
         let error = init("usual", Some(Fees::Free)).unwrap_err().to_string();
         assert!(error.contains("created with --fees l1"), "{error}");
         for asked in [Some(Fees::MinTip(5)), None] {

@@ -7,7 +7,7 @@ use ande_config::NodeConfig;
 use ande_contracts::AndeConsensus;
 use ande_http_client::is_loopback;
 use ande_l1::{DeploymentError, L1Client, L1Error};
-use ande_node::NodeError;
+use ande_preflight::PreflightError;
 use url::Url;
 
 use super::{
@@ -30,15 +30,15 @@ pub(super) async fn settlement(
     for url in &config.l1.rpc_urls {
         let mut one = config.clone();
         one.l1.rpc_urls = vec![url.clone()];
-        match ande_node::check_settlement(&one, genesis).await {
+        match ande_preflight::check_settlement(&one, genesis).await {
             Ok(()) => served = true,
-            Err(NodeError::Deployment(rare @ DeploymentError::HaltTooSoon { .. })) => {
+            Err(PreflightError::Deployment(rare @ DeploymentError::HaltTooSoon { .. })) => {
                 served = true;
                 let remedy = "shorten these settings on all validators, or have the contract \
                     owner raise haltTimeout";
                 findings.warning("timing", rare.to_string(), remedy);
             }
-            Err(NodeError::UnsafeContract(risk)) => {
+            Err(PreflightError::UnsafeContract(risk)) => {
                 served = true;
                 findings.warning("unsafe-settings", risk, "see docs/operators/configure.md");
             }
@@ -46,9 +46,9 @@ pub(super) async fn settlement(
                 // The endpoint serves this chain even though the settings do not fit.
                 served |= matches!(
                     error,
-                    NodeError::Timing(_)
-                        | NodeError::UnsafeSettings(_)
-                        | NodeError::Deployment(
+                    PreflightError::Timing(_)
+                        | PreflightError::UnsafeSettings(_)
+                        | PreflightError::Deployment(
                             DeploymentError::NoFinalBlock(_)
                                 | DeploymentError::NoBlobs
                                 | DeploymentError::NoStaging
@@ -62,54 +62,54 @@ pub(super) async fn settlement(
     served
 }
 
-fn refused(url: &Url, error: &NodeError, findings: &mut Findings) {
+fn refused(url: &Url, error: &PreflightError, findings: &mut Findings) {
     let (check, remedy) = match error {
-        NodeError::Timing(_) => (
+        PreflightError::Timing(_) => (
             "timing",
             "correct the timing as the message says, or the chain will stall at every epoch \
              boundary",
         ),
-        NodeError::Deployment(DeploymentError::WrongChainId { .. })
-        | NodeError::Deployment(DeploymentError::L1(L1Error::WrongChainId { .. })) => {
+        PreflightError::Deployment(DeploymentError::WrongChainId { .. })
+        | PreflightError::Deployment(DeploymentError::L1(L1Error::WrongChainId { .. })) => {
             ("l1-chain-id", "correct l1.chain_id, or use an endpoint of the right chain")
         }
-        NodeError::Deployment(DeploymentError::NoCode(_)) => (
+        PreflightError::Deployment(DeploymentError::NoCode(_)) => (
             "contract-missing",
             "correct l1.consensus and l1.coordinator, or check that the endpoint serves the right \
              chain",
         ),
-        NodeError::Deployment(
+        PreflightError::Deployment(
             DeploymentError::WrongContract { .. } | DeploymentError::DomainMismatch { .. },
         ) => ("contract-wrong", "correct l1.consensus and l1.coordinator; they may be swapped"),
-        NodeError::Deployment(
+        PreflightError::Deployment(
             DeploymentError::CoordinatorMismatch { .. } | DeploymentError::ConsensusMismatch { .. },
         ) => (
             "contracts-apart",
             "correct l1.consensus and l1.coordinator: both must come from the same deployment",
         ),
-        NodeError::Deployment(DeploymentError::L2ChainMismatch { .. }) => {
+        PreflightError::Deployment(DeploymentError::L2ChainMismatch { .. }) => {
             ("l2-chain-id", "correct chain.l2_chain_id, or use the contracts of this chain")
         }
-        NodeError::Deployment(DeploymentError::GenesisMismatch { .. }) => (
+        PreflightError::Deployment(DeploymentError::GenesisMismatch { .. }) => (
             "genesis-mismatch",
             "use the genesis file that the contracts were deployed for: block 0 differs",
         ),
-        NodeError::Deployment(DeploymentError::NoFinalBlock(_)) => (
+        PreflightError::Deployment(DeploymentError::NoFinalBlock(_)) => (
             "l1-finality",
             "wait until L1 finalizes a block; on an L1 without finality, set l1.finality to the \
              depth of its deepest possible reorg",
         ),
-        NodeError::Deployment(DeploymentError::NoBlobs) => (
+        PreflightError::Deployment(DeploymentError::NoBlobs) => (
             "l1-blobs",
             "try another endpoint first; if the L1 has no blobs, change the DA setting \
              (docs/chain-owners/data-availability.md)",
         ),
-        NodeError::Deployment(DeploymentError::NoStaging) => (
+        PreflightError::Deployment(DeploymentError::NoStaging) => (
             "l1-blobs",
             "change the setting on one validator at a time \
              (docs/chain-owners/data-availability.md)",
         ),
-        NodeError::UnsafeSettings(_) => {
+        PreflightError::UnsafeSettings(_) => {
             ("unsafe-settings", "correct these settings before the launch")
         }
         _ => ("l1-unreachable", "correct l1.rpc_urls, or start the L1 node"),

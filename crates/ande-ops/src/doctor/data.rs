@@ -3,12 +3,13 @@
 use std::path::Path;
 
 use alloy::primitives::B256;
+use ande_bridge::FraudLog;
 use ande_client::text::printable;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
 use ande_membership::{chain_identity, has_fallback};
 use ande_primitives::Era;
 use ande_store::{ChainReader, StoreError, lock_holder};
-use ande_sync::{Forks, FraudLog, LastFailure};
+use ande_sync::{Forks, LastFailure};
 
 use super::finding::{Findings, whole};
 
@@ -60,7 +61,7 @@ async fn check_chain(
         );
     }
     let era = chain.eras().await?.last().map_or(Era(0), |start| start.era);
-    if let Some(finding) = FraudLog::of(&config.data_dir, era).read().lines().next() {
+    if let Some(finding) = FraudLog::new(&config.data_dir, era).read().lines().next() {
         findings.fault(
             "forgery",
             format!("the node accepts no more blocks: {}", printable(finding)),

@@ -11,7 +11,7 @@ use crate::nodes::call_node;
 /// Warns if fees are scheduled and the running node's state lacks the fund's code (rule F13).
 pub(super) async fn fund(http: &reqwest::Client, config: &NodeConfig, findings: &mut Findings) {
     let Ok(Genesis::Evm(genesis, _)) = Genesis::read(config) else { return };
-    if ande_node::coming_fees(genesis.fees()).next().is_none() {
+    if ande_preflight::coming_fees(genesis.fees()).next().is_none() {
         return;
     }
     let url = local_url(config.rpc.listen);

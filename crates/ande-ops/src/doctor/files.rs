@@ -65,7 +65,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
             None
         }
     };
-    if let Err(error) = ande_node::check_client_secret(config) {
+    if let Err(error) = ande_preflight::check_client_secret(config) {
         findings.fault(
             "client-secret",
             whole(&error),
@@ -73,7 +73,7 @@ pub(super) fn keys(config: &NodeConfig, findings: &mut Findings) -> Identities {
              0600",
         );
     }
-    if let Err(error) = ande_node::configured_admin_token(config) {
+    if let Err(error) = ande_preflight::configured_admin_token(config) {
         let remedy = "set ops.admin_token_file to a file with a random token and mode 0600";
         findings.fault("admin-token", whole(&error), remedy);
     }

@@ -83,7 +83,7 @@ impl Doctor {
             data::silent_node(config, findings);
         }
         files::guard(config, running, findings);
-        if let Err(error) = ande_node::check_libraries(config).await {
+        if let Err(error) = ande_preflight::check_libraries(config).await {
             findings.fault(
                 "libraries",
                 whole(&error),
@@ -129,7 +129,7 @@ fn load(file: &Path, findings: &mut Findings) -> Option<NodeConfig> {
     let name = file.display();
     match ande_config::load(file, &Overrides::default()) {
         Ok(config) => {
-            for remark in ande_node::remarks(&config) {
+            for remark in ande_preflight::remarks(&config) {
                 findings.warning(
                     "config-doubtful",
                     remark,

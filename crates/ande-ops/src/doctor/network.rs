@@ -108,7 +108,7 @@ pub(super) async fn services(http: &reqwest::Client, config: &NodeConfig, findin
             "start the client, or correct execution_client.url: it must be the Engine API port, \
              not the JSON-RPC port",
         );
-    } else if let Err(error) = ande_node::check_client(config).await {
+    } else if let Err(error) = ande_preflight::check_client(config).await {
         findings.fault(
             "execution-client",
             whole(&error),
@@ -116,7 +116,7 @@ pub(super) async fn services(http: &reqwest::Client, config: &NodeConfig, findin
              execution_client.url to its Engine API",
         );
     }
-    if let Err(error) = ande_node::check_celestia(config).await {
+    if let Err(error) = ande_preflight::check_celestia(config).await {
         findings.fault(
             "celestia",
             format!("the request to the Celestia node failed: {}", whole(&error)),

@@ -6,6 +6,7 @@ use std::{path::Path, sync::Arc};
 use alloy::{consensus::Header, eips::BlockId, primitives::B256};
 use ande_batch_codec::check_transactions;
 use ande_batcher::{begin_after, read_final_batch};
+use ande_bridge::Deposits;
 use ande_config::{Genesis, NodeConfig};
 use ande_execution::{
     EvmGenesis, ImportError, Payload, finish_import,
@@ -19,8 +20,8 @@ use serde::Serialize;
 
 use crate::{
     data_dir::{STATE_DIR, remove_dir},
-    deposit_audit::Deposits,
     error::{Refusal, SnapshotError, SyncError},
+    execution::arrived_deposits,
     links::Links,
     restore::derivation_source,
     state_sync::chunks::{ChunkSource, FinalBatch, StateSink, SyncTarget, copy_chunks},
@@ -187,7 +188,7 @@ async fn final_batch(
 
 /// Records the deposits that the synced state contains. The node audits only later deposits.
 async fn note_deposits(config: &NodeConfig, store: &Store) -> Result<(), SyncError> {
-    let Deposits { count, hash } = Deposits::arrived(config, store).await?;
+    let Deposits { count, hash } = arrived_deposits(config, store).await?;
     let start = ForcedStart { deposits: count, arrived_hash: hash, ..store.forced_start().await? };
     Ok(store.put_forced_start(&start).await?)
 }

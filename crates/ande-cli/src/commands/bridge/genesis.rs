@@ -9,7 +9,7 @@ use ande_deploy::{fees::Fees, gate::with_gate};
 use ande_execution::{BridgeLink, EvmGenesis};
 use ande_fees::MIN_SCHEDULED_GAS_LIMIT;
 use ande_forks::Fork;
-use ande_node::REACHABLE_GAS_LIMIT;
+use ande_preflight::REACHABLE_GAS_LIMIT;
 use clap::Args;
 use eyre::{Context as _, Result, ensure};
 use serde_json::{Value, json};

@@ -21,6 +21,7 @@ use super::{
     admission::{Admit, Decision, Envelope},
     forwarding::LARGE,
     handshakes::advertised_name,
+    rates::Rates,
     rejection::Rejection,
     roster::Roster,
     *,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ande_config::{Mode, NetworkFile};
 use ande_http_client::is_loopback;
 use ande_keys::ATTESTER_KEY_FILE;
-use ande_node::MIN_PROPOSE_TIMEOUT;
+use ande_preflight::MIN_PROPOSE_TIMEOUT;
 use eyre::{ContextCompat as _, Result};
 use toml_edit::InlineTable;
 use url::Url;

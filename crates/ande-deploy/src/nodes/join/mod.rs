@@ -98,7 +98,7 @@ pub async fn join(node: &NewNode, endpoints: &Endpoints, dir: &Path) -> Result<J
     fs::rename(&unchecked, &file).wrap_err_with(|| format!("cannot write {}", file.display()))?;
     draft.keep();
 
-    ande_node::remarks(&config).iter().for_each(|remark| note(remark));
+    ande_preflight::remarks(&config).iter().for_each(|remark| note(remark));
     Ok(joined)
 }
 
@@ -131,7 +131,7 @@ async fn check(config: &NodeConfig) -> Result<()> {
         None => {}
     }
     ensure!(
-        !ande_node::lacks_beacon(config),
+        !ande_preflight::lacks_beacon(config),
         "this network can post batches as blobs, which only an L1 beacon node serves: pass \
          --beacon-url"
     );

@@ -52,7 +52,7 @@ pub fn write_cluster_genesis(
         }
         return Ok(());
     }
-    let empty = empty_genesis(Fork::LATEST, chain_id, ande_node::REACHABLE_GAS_LIMIT);
+    let empty = empty_genesis(Fork::LATEST, chain_id, ande_preflight::REACHABLE_GAS_LIMIT);
     let mut text =
         serde_json::to_string_pretty(&funded_genesis(empty, accounts, wei(FUNDED_ETHER)))?;
     if let Some(fees) = options.fees {

@@ -30,6 +30,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/tutorials/bridge.md",
     "docs/chain-owners/bridge-incident.md",
     "docs/validators/rewards.md",
+    // `production`
+    "docs/chain-owners/rehearse.md",
     // `delay`
     "docs/developers/forced-inclusion.md",
     // `bridge::exit`

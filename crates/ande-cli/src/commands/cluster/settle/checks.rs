@@ -3,13 +3,14 @@
 use alloy::{primitives::Address, providers::Provider as _};
 use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_execution::BridgeLink;
+use ande_ops::{
+    cluster::members::{REQUEST_TIMEOUT, provider_of, rpc},
+    nodes::{ask_one, direct_client},
+};
 use eyre::{Result, bail, ensure, eyre};
 use futures::future::join_all;
 use serde_json::Value;
 use url::Url;
-
-use crate::commands::cluster::members::{REQUEST_TIMEOUT, provider_of, rpc};
-use crate::nodes::{ask_one, direct_client};
 
 /// Requires the configured genesis to be that of the running node, because contracts bind it
 /// permanently.
@@ -89,10 +90,10 @@ pub(super) fn check_order(
 mod tests {
     use ande_config::ClusterMember;
     use ande_l1::test_support::Anvil;
+    use ande_ops::nodes::test_support::signer;
     use ande_primitives::{Era, Height, NodeId};
 
     use super::*;
-    use crate::nodes::test_support::signer;
 
     #[tokio::test]
     async fn one_node_must_have_the_first_block() {

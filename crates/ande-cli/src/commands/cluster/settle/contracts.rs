@@ -5,18 +5,18 @@ use alloy::{
     providers::Provider as _,
     signers::local::PrivateKeySigner,
 };
+use ande_client::{
+    deployment::{Deployment, signer},
+    sender::Sender,
+    validator::Owner,
+    voting_key,
+};
 use ande_config::{ClusterConfig, NodeConfig};
 use ande_contracts::{AndeConsensus, RunningChainCoordinator};
 use ande_deploy::{Contracts, DeployPlan, Profile, running_chain};
 use eyre::{Context as _, Result, ensure};
 
 use super::Settle;
-use crate::{
-    commands::validator::owner::Owner,
-    deployment::{Deployment, signer},
-    sender::Sender,
-    voting_key,
-};
 
 /// Returns the addresses of the members' voting keys.
 pub(super) fn signers(cluster: &ClusterConfig) -> Vec<Address> {

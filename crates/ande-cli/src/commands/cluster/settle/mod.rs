@@ -15,12 +15,20 @@ use alloy::{
     primitives::{Address, U256},
     providers::Provider as _,
 };
-use ande_client::{address::parse_address, amount::parse_tokens, send::refused, text::note};
+use ande_client::{
+    address::parse_address,
+    amount::parse_tokens,
+    deployment::{check_node_starts, signer},
+    send::refused,
+    text::note,
+    voting_key,
+};
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
 use ande_deploy::{Contracts, Profile};
 use ande_keys::{read_text, read_validator_key, replace_text};
 use ande_l1::{L1Client, Timing, check_timing};
+use ande_ops::fitness::Role;
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Report, Result, ensure};
 use humantime::parse_duration;
@@ -36,14 +44,7 @@ use super::{
     members::{local_provider, rpc, voters},
     readiness::require_fit,
 };
-use crate::{
-    config_file::ConfigFile,
-    deployment::{check_node_starts, signer},
-    nodes::Role,
-    output::Output,
-    password::Password,
-    voting_key,
-};
+use crate::{config_file::ConfigFile, output::Output, password::Password};
 
 #[derive(Debug, Args)]
 #[command(

@@ -49,8 +49,8 @@ pub(super) fn steps(last: &ClusterConfig, first: u64, bridge: Option<Address>) -
     ];
     if let Some(bridge) = bridge {
         let what = format!(
-            "deploy the bridge at {bridge} (docs/chain-owners/deploy-contracts.md), and start its \
-             attesters; nodes stop at height {first} without the bridge"
+            "deploy the bridge at {bridge} as docs/chain-owners/deploy-contracts.md#add-a-bridge \
+             describes, and start its attesters; nodes stop at height {first} without the bridge"
         );
         steps.insert(1, step(what, "not possible: that address can hold only one bridge"));
     }
