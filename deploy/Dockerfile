@@ -17,7 +17,7 @@ ARG PROGRAMS=from-source
 FROM ${NODE} AS portal
 WORKDIR /src/web
 COPY web .
-COPY crates/ande-contracts/abi /src/crates/ande-contracts/abi
+COPY crates/base/contracts/abi /src/crates/base/contracts/abi
 RUN npm install --no-save && npm run build --workspace portal
 
 FROM ${RUST} AS from-source

@@ -1,4 +1,4 @@
-/// The rules of ande-slashing-protection as pure functions.
+/// The rules of slashing protection as pure functions.
 module slashing_protection {
   import order.* from "./order"
 

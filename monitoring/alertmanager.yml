@@ -1,4 +1,4 @@
-# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
+# Written by `cargo xtask gen` from crates/operations/monitoring. Do not edit.
 # The receivers are empty, so Alertmanager shows alerts but sends nothing.
 # Copy this file and add webhook_configs, email_configs or others to `page`, `ticket`
 # and `heartbeat`.

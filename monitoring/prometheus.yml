@@ -1,4 +1,4 @@
-# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
+# Written by `cargo xtask gen` from crates/operations/monitoring. Do not edit.
 # Paths are relative to this file. The targets are in targets/, one file per job, and are
 # read again when they change.
 global:

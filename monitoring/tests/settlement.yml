@@ -1,4 +1,4 @@
-# Written by `cargo xtask gen` from crates/ande-monitoring. Do not edit.
+# Written by `cargo xtask gen` from crates/operations/monitoring. Do not edit.
 rule_files:
   - ../rules/recording.yml
   - ../rules/alerts.yml

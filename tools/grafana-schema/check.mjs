@@ -54,7 +54,7 @@ if (!readFileSync(path('../../docker-compose-testnet.yml'), 'utf8').includes(`gr
   problems.push(`docker-compose-testnet.yml does not run Grafana ${version}: update package.json in ${path('.')}`);
 }
 if (problems.length > 0) {
-  console.error(`${problems.join('\n')}\nThe dashboards come from crates/ande-monitoring/src/dashboards/render.rs.`);
+  console.error(`${problems.join('\n')}\nThe dashboards come from crates/operations/monitoring/src/dashboards/render.rs.`);
   process.exit(1);
 }
 console.log(`    ${dashboards.length} dashboards match Grafana ${version}, and ${faults.length} wrong ones do not`);

@@ -20,7 +20,7 @@ const DETERMINISTIC_DEPLOYER = '0x4e59b44847b379578588920cA78FbF26c0B4956C'
 const [NAME_SLOT, SYMBOL_SLOT] = [3, 4]
 
 function bytecodeOf(name: string): Hex {
-  const file = join(repository, `crates/ande-contracts/abi/${name}.json`)
+  const file = join(repository, `crates/base/contracts/abi/${name}.json`)
   return JSON.parse(readFileSync(file, 'utf8')).bytecode
 }
 

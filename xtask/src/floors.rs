@@ -28,7 +28,7 @@ pub(crate) fn check() -> Result<()> {
     Ok(())
 }
 
-/// Floor of each crate in lines such as ` floor 2  adapters  ande-store  ande-peer`.
+/// Floor of each crate in lines such as ` floor 2  adapters  ande-store  ande-l1`.
 fn drawn(page: &str) -> BTreeMap<String, u32> {
     let mut floors = BTreeMap::new();
     for line in page.lines() {

@@ -51,7 +51,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     ensure!(
         failed.is_empty(),
         "the fuzzer found bugs. The log and the failing input are in:\n  {}\nFix each bug and add its input to \
-         crates/ande-fuzz/corpus/<target>/",
+         crates/testing/fuzz/corpus/<target>/",
         failed.join("\n  ")
     );
     Ok(())

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, readdirSync, renameSync, writeFileSync } from 
 import { getCreate2Address, zeroHash } from 'viem'
 
 const DETERMINISTIC_DEPLOYER = '0x4e59b44847b379578588920cA78FbF26c0B4956C'
-const source = new URL('../../../crates/ande-contracts/abi/', import.meta.url)
+const source = new URL('../../../crates/base/contracts/abi/', import.meta.url)
 const target = new URL('../src/generated/', import.meta.url)
 
 const artifact = (file) => JSON.parse(readFileSync(new URL(file, source), 'utf8'))

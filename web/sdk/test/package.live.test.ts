@@ -28,7 +28,7 @@ const PAGES = ['docs/developers/sdk.md', 'docs/developers/light-client.md', 'web
 const SOURCES = [
   'web/sdk',
   'web/tsconfig.json',
-  'crates/ande-contracts/abi',
+  'crates/base/contracts/abi',
   'LICENSE-APACHE',
   'LICENSE-MIT',
 ]

@@ -1,5 +1,5 @@
 //! `cargo xtask gen`: compiles the L1 contracts and writes their ABI and bytecode to
-//! `crates/ande-contracts/abi/*.json`, from which the bindings are made, and what else must not change
+//! `crates/base/contracts/abi/*.json`, from which the bindings are made, and what else must not change
 //! unnoticed to `contracts/snapshots`: where they store what, and the ABI of the production profile. The
 //! measured gas becomes `contracts/GAS.md`.
 //!
@@ -29,8 +29,8 @@ use serde::Deserialize;
 use crate::{gas, layout, root};
 
 /// Where the generated files live, from the repository root.
-const ABI_DIR: &str = "crates/ande-contracts/abi";
-const CODE_DIR: &str = "crates/ande-contracts/code";
+const ABI_DIR: &str = "crates/base/contracts/abi";
+const CODE_DIR: &str = "crates/base/contracts/code";
 const LAYOUT_DIR: &str = "contracts/snapshots/storage";
 const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";

@@ -42,7 +42,7 @@ pub(crate) fn generate(check: bool) -> Result<()> {
     }
     ensure!(
         stale.is_empty(),
-        "{} differ from crates/ande-monitoring; run `cargo xtask gen` and commit the result",
+        "{} differ from crates/operations/monitoring; run `cargo xtask gen` and commit the result",
         stale.join(", ")
     );
     Ok(())

@@ -58,7 +58,7 @@ beforeAll(async () => {
   slot = keccak256(
     encodeAbiParameters([{ type: 'address' }, { type: 'uint256' }], [user.address, 0n]),
   )
-  const artifact = join(repository, 'crates/ande-contracts/abi/AndeToken.json')
+  const artifact = join(repository, 'crates/base/contracts/abi/AndeToken.json')
   const { bytecode } = JSON.parse(readFileSync(artifact, 'utf8'))
   const authorization = await stranger.signAuthorization({
     address: token,

@@ -1,0 +1,95 @@
+//! Logs of a block in Ethereum's JSON form.
+
+use std::ops::Deref;
+
+use alloy::rpc::types::{Filter, Log};
+use alloy_primitives::B256;
+use ande_execution::{BlockReceipts, ExecutedReceipt};
+
+use super::{Sealed, Timed};
+use crate::index::Query;
+
+/// Addresses and topics of a filter that count as one more filter.
+const ALTERNATIVES_PER_WEIGHT: usize = 32;
+/// Size of a log in JSON beside its data.
+pub(crate) const LOG_OVERHEAD: usize = 700;
+
+/// Returns the approximate size of a log in JSON.
+pub(crate) fn json_size(log: &Log) -> usize {
+    LOG_OVERHEAD + 2 * log.data().data.len()
+}
+
+/// What a client looks for.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LogFilter {
+    pub(crate) filter: Filter,
+    /// Least number of topics: a position that takes any topic still asks for one.
+    pub(crate) positions: usize,
+}
+
+impl Deref for LogFilter {
+    type Target = Filter;
+
+    fn deref(&self) -> &Filter {
+        &self.filter
+    }
+}
+
+impl LogFilter {
+    /// How many filters or subscriptions it counts as, by its memory.
+    pub(crate) fn weight(&self) -> usize {
+        let topics: usize = self.topics.iter().map(|topic| topic.len()).sum();
+        1 + (self.address.len() + topics) / ALTERNATIVES_PER_WEIGHT
+    }
+
+    /// Returns the query for the transactions that may have matching logs.
+    pub(crate) fn query(&self) -> Query {
+        Query::logs(self.address.iter(), self.topics.iter().map(|topic| topic.iter()))
+    }
+
+    fn matches(&self, log: &alloy_primitives::Log) -> bool {
+        log.topics().len() >= self.positions
+            && self.matches_address(log.address)
+            && self.matches_topics(log.topics())
+    }
+}
+
+/// The logs of one block that match addresses and topics. Each is copied only when it is taken.
+pub(crate) fn matching_logs(
+    filter: &LogFilter,
+    sealed: &Sealed,
+    hashes: &[B256],
+    receipts: &BlockReceipts,
+) -> impl Iterator<Item = Timed<Log>> + Send {
+    let mut next_log = 0;
+    let transactions = receipts.receipts.iter().zip(hashes).zip(0..);
+    transactions.flat_map(move |((executed, hash), index)| {
+        let first_log = next_log;
+        next_log += executed.receipt.logs.len() as u64;
+        logs_of(filter, sealed, (index, *hash), executed, first_log)
+    })
+}
+
+/// Returns the matching logs of the transaction with this index and hash. `first_log` is the number
+/// of logs in the block before the transaction.
+pub(crate) fn logs_of(
+    filter: &LogFilter,
+    sealed: &Sealed,
+    (index, hash): (u64, B256),
+    executed: &ExecutedReceipt,
+    first_log: u64,
+) -> impl Iterator<Item = Timed<Log>> + Send {
+    let logs = executed.receipt.logs.iter().zip(first_log..);
+    logs.filter(|(log, _)| filter.matches(log)).map(move |(log, log_index)| {
+        sealed.timed(Log {
+            inner: log.clone(),
+            block_hash: Some(sealed.hash),
+            block_number: Some(sealed.header.number),
+            block_timestamp: Some(sealed.header.timestamp),
+            transaction_hash: Some(hash),
+            transaction_index: Some(index),
+            log_index: Some(log_index),
+            removed: false,
+        })
+    })
+}

@@ -1,0 +1,97 @@
+//! The owner's calls of `AndeForks`.
+
+use alloy::primitives::Address;
+use ande_contracts::AndeForks;
+use ande_execution::EvmGenesis;
+use ande_primitives::forks::Fork;
+use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
+
+use super::{
+    change::Change,
+    parameters::{date, format_duration},
+    session::Session,
+};
+use crate::{provider::l1_time, send::Call, text::note};
+
+/// Returns the change that announces `fork` for the Unix time `at`. `contract` names `AndeForks`
+/// if `genesis` does not.
+pub async fn announce_fork(
+    session: &Session,
+    contract: Option<Address>,
+    genesis: Option<EvmGenesis>,
+    fork: Fork,
+    at: u64,
+) -> Result<Change> {
+    let name = fork.name();
+    if let Some(time) = genesis.as_ref().and_then(|it| it.forks().time_of(name)) {
+        ensure!(time > at, "the genesis already activates {name}, at {}", date(time));
+    }
+    let (address, state) =
+        read(contract, genesis.and_then(|it| it.fork_contract()), session).await?;
+    let call = Call::new(address, &AndeForks::announceCall { name: name.into(), time: at });
+    if let Some(locked) = state.lockedIn.iter().find(|locked| locked.name == name) {
+        let text = format!("{name} is locked in for {}, which cannot change", date(locked.time));
+        // The notice period may have postponed the announced time.
+        ensure!(locked.time >= at, text);
+        note(&text);
+        return Ok(Change { call, is_in_effect: true });
+    }
+    let announced = &state.announced;
+    if announced.name == name && announced.time == at {
+        return Ok(Change { call, is_in_effect: true });
+    }
+    let now = l1_time(session.deployment.consensus.provider()).await?;
+    ensure!(at > now, "{} is in the past; check --at", date(at));
+    if !announced.name.is_empty() {
+        let (name, time) = (&announced.name, date(announced.time));
+        note(&format!("this replaces the announcement of {name} for {time}"));
+    }
+    let delay = session.timelock.as_ref().map_or(0, |timelock| timelock.delay);
+    let lead = delay.saturating_add(state.notice);
+    if at < now.saturating_add(lead) {
+        note(&format!(
+            "the fork will activate later than --at: the owner's delay and the notice period \
+             add up to {}",
+            format_duration(lead)
+        ));
+    }
+    Ok(Change { call, is_in_effect: false })
+}
+
+/// Returns the change that withdraws the announced fork.
+pub async fn cancel_fork(
+    session: &Session,
+    contract: Option<Address>,
+    genesis: Option<EvmGenesis>,
+) -> Result<Change> {
+    let of_genesis = genesis.and_then(|genesis| genesis.fork_contract());
+    let (address, state) = read(contract, of_genesis, session).await?;
+    let is_in_effect = state.announced.name.is_empty();
+    let now = l1_time(session.deployment.consensus.provider()).await?;
+    if is_in_effect && let Some(locked) = state.lockedIn.last().filter(|it| it.time > now) {
+        bail!("{} is locked in for {}, which cannot change", locked.name, date(locked.time));
+    }
+    Ok(Change { call: Call::new(address, &AndeForks::cancelCall {}), is_in_effect })
+}
+
+async fn read(
+    contract: Option<Address>,
+    of_genesis: Option<Address>,
+    session: &Session,
+) -> Result<(Address, AndeForks::State)> {
+    let address = contract.or(of_genesis).wrap_err(
+        "no fork contract: pass --forks, or --network or --config of a chain whose genesis has \
+         config.forkContractAddress",
+    )?;
+    if let Some(read_by_nodes) = of_genesis {
+        ensure!(address == read_by_nodes, "the nodes read {read_by_nodes}; remove --forks");
+    }
+    let consensus = &session.deployment.consensus;
+    let state = AndeForks::new(address, consensus.provider()).state().call().await;
+    let state = state.wrap_err_with(|| format!("the contract at {address} is not AndeForks"))?;
+    ensure!(
+        state.consensus == *consensus.address(),
+        "{address} is the fork contract of another chain"
+    );
+    Ok((address, state))
+}

@@ -1,0 +1,77 @@
+//! Looks up and queries the members of a cluster.
+
+use std::time::Duration;
+
+use alloy::providers::{ProviderBuilder, RootProvider};
+use ande_client::provider::local_url;
+use ande_config::{ClusterMember, Mode, NodeConfig};
+use eyre::{ContextCompat as _, Result, bail, ensure};
+use url::Url;
+
+use crate::nodes::{ask_one, direct_client};
+
+/// Timeout for a request to a node.
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Returns the index of the member with the given endpoint or signer address.
+pub(super) fn position(members: &[ClusterMember], who: &str) -> Result<usize> {
+    let url = who.parse::<Url>().ok();
+    let is_meant = |it: &ClusterMember| {
+        Some(&it.endpoint) == url.as_ref() || it.signer.to_string().eq_ignore_ascii_case(who)
+    };
+    members.iter().position(is_meant).wrap_err_with(|| {
+        let known: Vec<&str> = members.iter().map(|it| it.endpoint.as_str()).collect();
+        format!("{who} is not a member; the members are {}", known.join(", "))
+    })
+}
+
+/// Returns the members that vote. In mode single only the first member does.
+pub fn voters(mode: Mode, members: &[ClusterMember]) -> &[ClusterMember] {
+    if mode == Mode::Single { &members[..1] } else { members }
+}
+
+/// Reads the identity of the node at `endpoint`, which must belong to this chain.
+pub(super) async fn newcomer(config: &NodeConfig, endpoint: Url) -> Result<ClusterMember> {
+    let http = direct_client(REQUEST_TIMEOUT)?;
+    let status = match ask_one(&http, endpoint.as_str()).await {
+        Ok(status) => status,
+        Err(error) => {
+            bail!("cannot read the identity of {endpoint}: {error}; start that node first")
+        }
+    };
+    ensure!(
+        status.chain.l2_chain_id == config.chain.l2_chain_id,
+        "{endpoint} is a node of chain {}, but this node is on chain {}",
+        status.chain.l2_chain_id,
+        config.chain.l2_chain_id
+    );
+    let genesis = ande_config::genesis_hash(config)?;
+    ensure!(
+        status.chain.genesis_hash == genesis,
+        "{endpoint} has a different genesis: restart it with this chain's genesis file and an \
+         empty data directory"
+    );
+    let (signer, node_id) = status.node.signer.zip(status.node.node_id).wrap_err_with(|| {
+        format!(
+            "{endpoint} has no validator key: generate one with `ande keys new`, set \
+             keys.validator, and restart that node"
+        )
+    })?;
+    Ok(ClusterMember { signer, node_id, endpoint })
+}
+
+/// Returns the JSON-RPC URL of the local node.
+pub fn rpc(config: &NodeConfig) -> Result<Url> {
+    Ok(local_url(config.rpc.listen).parse()?)
+}
+
+/// Connects to the JSON-RPC listener of the local node.
+pub fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
+    provider_of(rpc(config)?)
+}
+
+/// Connects to a member directly, ignoring proxy variables as the members themselves do.
+pub fn provider_of(member: Url) -> Result<RootProvider> {
+    let http = crate::nodes::direct_client(ande_net::http_client::RPC_ANSWER)?;
+    Ok(ProviderBuilder::default().connect_reqwest(http, member))
+}
