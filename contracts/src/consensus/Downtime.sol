@@ -12,6 +12,7 @@ import {Slashing} from "./Slashing.sol";
 
 /// @title Downtime
 /// @notice Jail for proposers that were skipped, judged per epoch from what a quorum certified.
+///         `unjail` and `removeAbsent` are in ValidatorExits.
 /// @dev A third of the weight can have any proposer skipped by refusing its votes. So jail takes the turns to propose and
 ///      neither the vote nor stake: no certified skips make a minority a quorum. Not being in a certificate is no offence,
 ///      because the one who collects signatures may stop at the quorum.

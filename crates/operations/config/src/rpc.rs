@@ -34,8 +34,8 @@ pub struct RawRpc {
     pub read_only: bool,
     /// Whether the public listeners also serve `/status` and `/metrics`, as IPPAN-L2 does.
     pub serve_status: bool,
-    /// Directory with the portal's files and its `portal.json`. The node reads the files at startup
-    /// and serves them at `/portal/`. Omit the key to serve no portal.
+    /// Directory with the portal's files and its `portal.json`. The node serves them at
+    /// `/portal/`. Omit the key to serve no portal.
     pub portal_dir: Option<PathBuf>,
     /// Maximum number of client connections on both listeners together. Further connections get
     /// HTTP status 429. Connections from validators do not count.

@@ -38,6 +38,6 @@ pub use height_watch::{Gaps, HeightWatch};
 pub use invariants::PostedBatch;
 pub use monitoring::Monitoring;
 pub use plan::Plan;
-pub use programs::{cast, forge, json_in, run_program};
+pub use programs::{cast, forge, json_in, run_program, run_program_within};
 pub use progress::wait_rising;
 pub use wrong_clock::WrongClock;

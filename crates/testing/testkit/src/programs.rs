@@ -18,6 +18,19 @@ pub async fn run_program<A: AsRef<OsStr>>(
     args: &[A],
     dir: &Path,
 ) -> Result<String> {
+    run_program_within(LIMIT, program, args, dir).await
+}
+
+/// Like [`run_program`], with another time limit.
+///
+/// # Errors
+/// The program fails, or takes longer than `limit`.
+pub async fn run_program_within<A: AsRef<OsStr>>(
+    limit: Duration,
+    program: &Path,
+    args: &[A],
+    dir: &Path,
+) -> Result<String> {
     let line = || {
         let args: Vec<_> = args.iter().map(|arg| arg.as_ref().to_string_lossy()).collect();
         format!("{} {}", program.display(), args.join(" "))
@@ -31,7 +44,7 @@ pub async fn run_program<A: AsRef<OsStr>>(
         .stdin(Stdio::null())
         .kill_on_drop(true)
         .output();
-    let output = tokio::time::timeout(LIMIT, child)
+    let output = tokio::time::timeout(limit, child)
         .await
         .wrap_err_with(|| format!("{} does not end", line()))?
         .wrap_err_with(line)?;

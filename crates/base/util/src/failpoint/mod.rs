@@ -78,8 +78,8 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// * `build-without-forced`: the proposer leaves out forced transactions.
 /// * `censor-senders`: the proposer leaves out the mempool transactions of senders whose address
 ///   begins with `0xce`.
-/// * `forced-as-messages`: the validator treats forced transactions as bridge messages and raises
-///   no alarm.
+/// * `forced-as-messages`: the validator treats forced transactions as bridge messages and runs no
+///   fraud watch.
 /// * `judge-lighter`: the validator votes against all proposers with less weight than its own.
 pub const FAULTS: [&str; 6] = [
     "execute-balance",

@@ -150,7 +150,7 @@ pub(super) async fn start(
     let (alarm, attester) =
         bridge::start(node, chain, &client, draining, voter.is_some(), services).await?;
     let (tick, stop) = (config.batcher.tick(), node.stop.clone());
-    services.spawn("batcher", run_batcher(batcher, keeper, tick, alarm, stop));
+    services.spawn("batcher and keeper", run_batcher(batcher, keeper, tick, alarm, stop));
     if !is_held {
         let era = watch_era(node.l1.clone(), store.clone(), node.era, node.stop.clone());
         services.spawn_era_watch("era", era);

@@ -21,6 +21,8 @@ pub const PORTAL_PATH: &str = "/portal/";
 pub const PORTAL_INDEX: &str = "index.html";
 /// The file extensions that the node serves.
 const EXTENSIONS: [&str; 8] = ["html", "js", "css", "txt", "json", "svg", "png", "ico"];
+/// The largest file that the node serves. It holds each response in memory.
+const MAX_FILE_BYTES: u64 = 16 << 20;
 /// Headers of every file. The page sets the rest of its content security policy itself, but only a
 /// header can stop another site from framing it.
 const HEADERS: [(HeaderName, &str); 4] = [
@@ -76,7 +78,17 @@ async fn serve(
         return StatusCode::NOT_FOUND.into_response();
     };
     *request.uri_mut() = uri;
-    (HEADERS, files.oneshot(request).await).into_response()
+    // `ServeDir` would also answer 304 after a rollback to an older file.
+    let cached = request.headers_mut().remove(header::IF_MODIFIED_SINCE);
+    let Ok(file) = files.oneshot(request).await;
+    let length = file.headers().get(header::CONTENT_LENGTH);
+    if length.and_then(|length| length.to_str().ok()?.parse().ok()) > Some(MAX_FILE_BYTES) {
+        return StatusCode::NOT_FOUND.into_response();
+    }
+    if cached.is_some() && cached.as_ref() == file.headers().get(header::LAST_MODIFIED) {
+        return (HEADERS, StatusCode::NOT_MODIFIED).into_response();
+    }
+    (HEADERS, file).into_response()
 }
 
 fn is_web_file(name: &str) -> bool {
@@ -130,8 +142,10 @@ mod tests {
         let since = script.headers()[header::LAST_MODIFIED].to_str().unwrap();
         assert_eq!(request(dir.path(), "/portal/app.js", since).await.status(), 304);
         let file = fs::File::create(dir.path().join("app.js")).unwrap();
-        file.set_modified(SystemTime::now() + Duration::from_secs(2)).unwrap();
-        assert_eq!(request(dir.path(), "/portal/app.js", since).await.status(), 200);
+        for time in [SystemTime::now() + Duration::from_secs(2), SystemTime::UNIX_EPOCH] {
+            file.set_modified(time).unwrap();
+            assert_eq!(request(dir.path(), "/portal/app.js", since).await.status(), 200);
+        }
     }
 
     #[tokio::test]
@@ -143,7 +157,10 @@ mod tests {
             ("portal/.hidden.json", "secret"),
             ("portal/keys.json/inner.json", "secret"),
         ]);
+        let large = fs::File::create(dir.path().join("portal/dump.json")).unwrap();
+        large.set_len(MAX_FILE_BYTES + 1).unwrap();
         for name in [
+            "dump.json",
             "node.key",
             ".hidden.json",
             "keys.json",

@@ -11,3 +11,5 @@ pub mod node_config;
 mod node_toml;
 pub mod ports;
 pub mod start_check;
+
+pub use node_toml::NodeToml;

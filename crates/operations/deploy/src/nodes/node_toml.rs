@@ -1,6 +1,6 @@
 //! The writer of `node.toml`. Sections and keys appear in the order in which they are first set.
 
-use std::fmt;
+use std::{fmt, str::FromStr};
 
 use alloy::primitives::Address;
 use ande_primitives::NodeId;
@@ -9,7 +9,7 @@ use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Val
 
 /// A `node.toml` under construction.
 #[derive(Debug, Default)]
-pub(super) struct NodeToml {
+pub struct NodeToml {
     header: String,
     document: DocumentMut,
 }
@@ -21,7 +21,7 @@ impl NodeToml {
     }
 
     /// Sets a key that has its name in `docs/config.md`, such as `name` or `rpc.listen`.
-    pub(super) fn set(&mut self, key: &str, item: impl Into<Value>) {
+    pub fn set(&mut self, key: &str, item: impl Into<Value>) {
         let (table, name) = self.section(key);
         table[name] = value(item);
     }
@@ -106,6 +106,15 @@ impl NodeToml {
             Item::Table(table) => (table, name),
             _ => unreachable!("{section} is a key and a section"),
         }
+    }
+}
+
+impl FromStr for NodeToml {
+    type Err = toml_edit::TomlError;
+
+    /// Continues a file that this writer has made.
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        Ok(Self { header: String::new(), document: text.parse()? })
     }
 }
 

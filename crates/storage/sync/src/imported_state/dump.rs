@@ -15,7 +15,7 @@ use super::{
 /// The start of the code of a delegated account (EIP-7702).
 pub(super) const DELEGATION: [u8; 3] = [0xef, 0x01, 0x00];
 /// Maximum length of a member's value: the longest code in hexadecimal.
-const MAX_VALUE_BYTES: usize = 2 + 2 * MAX_CODE_BYTES;
+pub(super) const MAX_VALUE_BYTES: usize = 2 + 2 * MAX_CODE_BYTES;
 
 /// The members of an account, except for its storage.
 #[derive(Default)]

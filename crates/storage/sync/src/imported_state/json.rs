@@ -14,19 +14,22 @@ use serde_json::{error::Category, value::RawValue};
 
 use super::{
     DumpError,
-    dump::{Members, Reader},
+    dump::{MAX_VALUE_BYTES, Members, Reader},
 };
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
+/// Room for the quotes and the white space around a value.
+const PADDING_BYTES: usize = 1024;
 
 /// Passes all values of a dump to `reader`.
 pub(super) fn read_dump(mut input: impl BufRead, reader: Reader<'_>) -> Result<(), DumpError> {
     if input.fill_buf().map_err(DumpError::Read)?.starts_with(BYTE_ORDER_MARK) {
         input.consume(BYTE_ORDER_MARK.len());
     }
-    let last = Cell::new((1, 0));
-    let mut json = serde_json::Deserializer::from_reader(Tracked { input, last: &last });
-    let mut stream = Stream { reader, last: &last, failure: None };
+    let (last, budget) = (Cell::new((1, 0)), Cell::new(usize::MAX));
+    let mut json =
+        serde_json::Deserializer::from_reader(Tracked { input, last: &last, budget: &budget });
+    let mut stream = Stream { reader, last: &last, budget: &budget, failure: None };
     // `end` fails at the first byte of another value, and does not consume that byte.
     while let Err(error) = json.end() {
         let result = match last.get() {
@@ -49,11 +52,14 @@ struct Tracked<'a, R> {
     input: R,
     /// The line and the value of the last byte.
     last: &'a Cell<(u64, u8)>,
+    /// The bytes that the parser may still read; see [`Stream::bounded`].
+    budget: &'a Cell<usize>,
 }
 
 impl<R: Read> Read for Tracked<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = self.input.read(buffer)?;
+        self.budget.set(self.budget.get().checked_sub(length).ok_or(io::ErrorKind::FileTooLarge)?);
         for byte in &buffer[..length] {
             let (line, previous) = self.last.get();
             self.last.set((line + u64::from(previous == b'\n'), *byte));
@@ -65,6 +71,7 @@ impl<R: Read> Read for Tracked<'_, R> {
 struct Stream<'r, 'p> {
     reader: Reader<'r>,
     last: &'p Cell<(u64, u8)>,
+    budget: &'p Cell<usize>,
     /// The reader's error, which a serde error cannot carry.
     failure: Option<DumpError>,
 }
@@ -76,6 +83,14 @@ impl<'r, 'p> Stream<'r, 'p> {
 
     fn expect<'a>(&'a mut self, shape: Shape<'a>) -> Expected<'a, 'r, 'p> {
         Expected(self, shape)
+    }
+
+    /// Limits a read that `serde_json` buffers, so that a damaged dump cannot exhaust the memory.
+    fn bounded<T>(&self, read: impl FnOnce() -> T) -> T {
+        self.budget.set(MAX_VALUE_BYTES + PADDING_BYTES);
+        let value = read();
+        self.budget.set(usize::MAX);
+        value
     }
 
     /// Calls the reader, and stops the parser if the reader fails.
@@ -91,6 +106,9 @@ impl<'r, 'p> Stream<'r, 'p> {
 
     fn explain(&mut self, error: serde_json::Error) -> DumpError {
         let problem = match error.classify() {
+            Category::Io if error.io_error_kind() == Some(io::ErrorKind::FileTooLarge) => {
+                format!("a value is longer than {MAX_VALUE_BYTES} bytes")
+            }
             Category::Io => return DumpError::Read(error.into()),
             Category::Eof => {
                 "the dump ends in the middle of an entry; make or copy it again".into()
@@ -115,7 +133,7 @@ impl<'r, 'p> Stream<'r, 'p> {
                 map.next_value_seed(self.expect(Shape::Members(members)))
             }
             _ => match Members::setter(name) {
-                Some(setter) => match map.next_value::<Option<Box<RawValue>>>()? {
+                Some(setter) => match self.bounded(|| map.next_value::<Option<Box<RawValue>>>())? {
                     Some(value) => members.set(name, setter, text(&value)).map_err(Error::custom),
                     None => Ok(()),
                 },
@@ -178,13 +196,13 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let Self(stream, mut shape) = self;
         let (start, mut top) = (stream.line(), Members::default());
-        while let Some(name) = map.next_key::<String>()? {
+        while let Some(name) = stream.bounded(|| map.next_key::<String>())? {
             let line = stream.line();
             match (&mut shape, name.as_str()) {
                 (Shape::Members(members), _) => stream.member(&mut map, &name, members)?,
                 (Shape::Storage(members), _) => {
                     members.has_storage = true;
-                    let value: Box<RawValue> = map.next_value()?;
+                    let value: Box<RawValue> = stream.bounded(|| map.next_value())?;
                     stream.call(|reader| reader.slots.push(line, &name, text(&value)))?;
                 }
                 (Shape::Accounts, _) => {
@@ -214,7 +232,8 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
             return Ok(());
         }
         let (line, mut members) = (stream.line(), Members::default());
-        let key = items.next_element::<Box<RawValue>>()?.and_then(|key| text(&key).parse().ok());
+        let key = stream.bounded(|| items.next_element::<Box<RawValue>>())?;
+        let key = key.and_then(|key| text(&key).parse().ok());
         let key = key.ok_or_else(|| Error::custom("the key of a row is not a hash of 32 bytes"))?;
         items.next_element_seed(stream.expect(Shape::Members(&mut members)))?;
         stream.call(|reader| reader.reth_row(line, key, members))

@@ -209,6 +209,8 @@ fn a_bad_dump_is_rejected_with_its_line_and_leaves_no_file() {
         (format!("{whole}\nINFO done"), "line 8: this is no JSON object"),
         (r#"{"balance":"1"}"#.to_owned(), "line 1: the account has neither"),
         (format!(r#"{{"code":"{}"}}"#, "0".repeat(3 << 20)), "line 1: a value is longer than"),
+        (format!(r#"{{"{}"#, "0".repeat(3 << 20)), "line 1: a value is longer than"),
+        (format!(r#"{{"storage":{{"1":[{}"#, "0,".repeat(2 << 20)), "line 1: a value is longer"),
         (format!(r#"{{"a":{}"#, "[".repeat(1 << 20)), "line 1: the dump ends in the middle"),
         (r#"{"result":"#.repeat(1 << 10), "line 1: recursion limit exceeded"),
         (format!("{slots}{codes}"), "has storage, but is missing"),

@@ -4,7 +4,7 @@ use std::{fs, path::PathBuf, time::Duration};
 
 use ande_client::rpc::Rpc;
 use ande_deploy::nodes::machines::{MachinesOptions, init_machines};
-use ande_devnet::{Launch, Mode, OnOrphan, node_binary};
+use ande_devnet::{Launch, Mode, OnOrphan};
 use eyre::{ContextCompat as _, Result, ensure};
 use reqwest::Client;
 use serde_json::{Value, json};
@@ -36,7 +36,6 @@ impl Nodes {
                 endpoints: Host::ALL.into_iter().map(endpoint).collect::<Result<_, _>>()?,
             },
         )?;
-        let program = node_binary()?;
         let launch = |(machine, host): (ande_deploy::nodes::machines::Machine, Host)| {
             let env = [
                 // The idle chain makes an empty block in every block time.
@@ -45,17 +44,11 @@ impl Nodes {
                 ("ANDE_SHUTDOWN__DRAIN_MS", "0".to_owned()),
                 ("ANDE_LOG__FILTER", "warn".to_owned()),
             ];
-            Launch {
-                name: machine.name,
-                program: program.clone(),
-                args: vec!["--config".into(), "node.toml".into()],
-                log: machine.dir.join("node.log"),
-                dir: machine.dir,
-                env: env.map(|(name, value)| (name.to_owned(), value)).into(),
-                on_orphan: OnOrphan::Kill,
-            }
+            let launch =
+                Launch::node(&machine.name, &machine.dir.join("node.toml"), OnOrphan::Kill)?;
+            Ok(Launch { env: env.map(|(name, value)| (name.to_owned(), value)).into(), ..launch })
         };
-        Ok(machines.into_iter().zip(Host::ALL).map(launch).collect())
+        machines.into_iter().zip(Host::ALL).map(launch).collect()
     }
 
     /// Asks the leader to hand over to `successor`.

@@ -4,11 +4,12 @@ use std::{fs, time::Duration};
 
 use alloy::primitives::{Address, U256};
 use ande_client::rpc::Rpc;
-use ande_deploy::nodes::join::POSTER_KEY_FILE;
+use ande_deploy::nodes::{NodeToml, join::POSTER_KEY_FILE};
 use ande_signing::keys::ATTESTER_KEY_FILE;
+use ande_util::text_file::read_text;
 use eyre::{Context as _, Result, ensure};
 use serde_json::json;
-use toml_edit::{Array, DocumentMut, InlineTable, Value, table, value};
+use toml_edit::{Array, DocumentMut, InlineTable, Value, value};
 
 use super::{
     l1::L1,
@@ -78,6 +79,8 @@ impl Launcher<'_> {
         self.edit(&file, |spec| {
             spec["name"] = value("rehearsal");
             spec["chain"]["id"] = value(i64::from(L2_CHAIN_ID));
+            // anvil is no beacon node, so nodes could not read blobs back.
+            spec["batches"]["data"] = value("calldata");
             spec["owner"]["proposers"] = value(Array::from_iter([safe.to_string()]));
             spec["owner"]["guardian"] = value(guardian.to_string());
             spec["validators"]["owners"] = value(owners);
@@ -86,6 +89,8 @@ impl Launcher<'_> {
             spec["stake_token"]["recipients"] = value(Array::from_iter([reserve]));
         })?;
         l1.fund(self.address(&format!("{TEAM_DIR}/deployer.key"))?).await?;
+        // These blocks restore the base fee, from which the plan computes its cost.
+        l1.finalize().await?;
         for step in ["plan", "apply", "verify"] {
             self.ande(&format!("network {step} --file {file} --l1-rpc {}", self.layout.l1_rpc))
                 .await?;
@@ -95,33 +100,33 @@ impl Launcher<'_> {
 
     /// Runs `ande init` for a node, and adapts its configuration to one machine and a fast L1.
     async fn init(&self, role: &str, node: &Node) -> Result<()> {
-        // anvil also stands in for the beacon node.
         let (l1, endpoint, dir) = (&self.layout.l1_rpc, &node.rpc, node.dir());
         self.ande(&format!(
-            "init {role} --network {NETWORK_FILE} --l1-rpc {l1} --beacon-url {l1} \
-             --endpoint {endpoint} --dir {dir}"
+            "init {role} --network {NETWORK_FILE} --l1-rpc {l1} --endpoint {endpoint} --dir {dir}"
         ))
         .await?;
-        self.edit(&node.config(), |config| {
-            config["name"] = value(&node.name);
-            config["l1"]["poll_interval_ms"] = value(1_000);
-            config["l1"]["idle_interval_ms"] = value(2_000);
-            config["rpc"]["ws_listen"] = value(format!("127.0.0.1:{}", node.ports.ws));
-            config["ops"] = table();
-            config["ops"]["listen"] = value(format!("127.0.0.1:{}", node.ports.ops));
-        })
+        let file = self.layout.dir.join(node.config());
+        let mut config: NodeToml = read_text(&file)?.parse()?;
+        config.set("name", &node.name);
+        config.set("l1.poll_interval_ms", 1_000);
+        config.set("l1.idle_interval_ms", 2_000);
+        config.set("rpc.ws_listen", format!("127.0.0.1:{}", node.ports.ws));
+        config.set("ops.listen", format!("127.0.0.1:{}", node.ports.ops));
+        Ok(fs::write(file, config.to_string())?)
     }
 
-    /// Gives the user and the fee fund their first ether on the rollup, unless the user has some.
+    /// Gives the user and the fee fund their first ether on the rollup, unless an earlier run did.
     pub(super) async fn first_deposit(&self) -> Result<()> {
         let (l1, l2, key) = (&self.layout.l1_rpc, self.layout.l2_rpc(), key_file(USER));
         let params = json!([self.address(&key)?, "latest"]);
-        let balance: U256 = Rpc::new(l2, TIMEOUT)?.call("eth_getBalance", params).await?;
-        if !balance.is_zero() {
+        let node = Rpc::new(l2, TIMEOUT)?;
+        let flags = format!("--network {NETWORK_FILE} --node {l2} --key {key}");
+        if !node.call::<U256>("eth_getTransactionCount", params.clone()).await?.is_zero() {
             return Ok(());
         }
-        let flags = format!("--network {NETWORK_FILE} --node {l2} --key {key}");
-        self.ande(&format!("bridge deposit 2 {flags} --l1-rpc {l1} --wait")).await?;
+        if node.call::<U256>("eth_getBalance", params).await?.is_zero() {
+            self.ande(&format!("bridge deposit 2 {flags} --l1-rpc {l1} --wait")).await?;
+        }
         self.ande(&format!("fees sponsor 0.5 {flags}")).await
     }
 
@@ -134,7 +139,8 @@ impl Launcher<'_> {
             program: std::env::current_exe()?,
             args: args.split(' ').map(Into::into).collect(),
             dir: self.layout.dir.clone(),
-            env: Vec::new(),
+            // The user's shell may name a real L1 here.
+            env: vec![("CONSENSUS_RPC_URL".into(), self.layout.l1_rpc.clone())],
             log: self.layout.dir.join("launch.log"),
             on_orphan: OnOrphan::Terminate,
         })?;
@@ -155,7 +161,7 @@ impl Launcher<'_> {
 
     fn edit(&self, file: &str, change: impl FnOnce(&mut DocumentMut)) -> Result<()> {
         let file = self.layout.dir.join(file);
-        let mut document: DocumentMut = ande_util::text_file::read_text(&file)?.parse()?;
+        let mut document: DocumentMut = read_text(&file)?.parse()?;
         change(&mut document);
         Ok(fs::write(file, document.to_string())?)
     }

@@ -106,7 +106,9 @@ impl Rehearsal {
         );
         let layout = Layout::new(&self.dir, offset)?;
         let launcher = Launcher { layout: &layout, say: &say };
-        let (clock, node_binary) = (Clock::new(&self.dir), crate::tools::node_binary()?);
+        // A missing binary must not show only after the deployment.
+        crate::tools::node_binary()?;
+        let clock = Clock::new(&self.dir);
         let clock_env = clock.prepare()?;
         let safe = match stored {
             Some(stored) => {
@@ -125,7 +127,7 @@ impl Rehearsal {
         let manifest = Manifest { layout: layout.clone(), safe };
         manifest.save()?;
         say("starting the validators and attesters");
-        processes.start_chain(&layout, &node_binary, &clock_env).await?;
+        processes.start_chain(&layout, &clock_env).await?;
         wait_for_recent_batch(&layout, &clock).await?;
         launcher.first_deposit().await?;
         say("ready");

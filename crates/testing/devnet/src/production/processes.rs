@@ -1,9 +1,6 @@
 //! The long-running children of a rehearsal.
 
-use std::{
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
 use ande_client::{rpc::Rpc, wait::wait_until};
 use eyre::{Result, bail};
@@ -34,23 +31,15 @@ impl Processes {
     pub(super) async fn start_chain(
         &mut self,
         layout: &Layout,
-        program: &Path,
         env: &[(String, String)],
     ) -> Result<()> {
         if let Some(l1) = &mut self.l1 {
             l1.start_mining().await?;
         }
         for node in layout.validators.iter().chain(&layout.attesters) {
-            let dir = layout.dir.join(node.dir());
-            self.nodes.push(Process::spawn(&Launch {
-                name: node.name.clone(),
-                program: program.to_owned(),
-                args: vec!["--config".into(), layout.dir.join(node.config()).into()],
-                log: dir.join("node.log"),
-                dir,
-                env: env.to_vec(),
-                on_orphan: OnOrphan::Terminate,
-            })?);
+            let config = layout.dir.join(node.config());
+            let launch = Launch::node(&node.name, &config, OnOrphan::Terminate)?;
+            self.nodes.push(Process::spawn(&Launch { env: env.to_vec(), ..launch })?);
         }
         for node in &layout.validators {
             let url = format!("{}/readyz", node.rpc).parse()?;

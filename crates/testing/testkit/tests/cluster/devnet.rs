@@ -19,6 +19,8 @@ use tokio::{
 
 /// Limit of what a busy machine does late.
 pub(crate) const BUSY: Duration = Duration::from_secs(120);
+/// Exceeds the limits that `ande devnet --production` sets itself, so that its error is shown.
+pub(crate) const LAUNCH: Duration = Duration::from_secs(300);
 
 /// A running `ande devnet`.
 pub(crate) struct Devnet {
@@ -34,7 +36,7 @@ impl Devnet {
         let mut lines = BufReader::new(process.stdout.take().wrap_err("no output")?).lines();
         let mut text = String::new();
         loop {
-            let line = timeout(BUSY, lines.next_line()).await??.wrap_err("it ended")?;
+            let line = timeout(LAUNCH, lines.next_line()).await??.wrap_err("it ended")?;
             text.push_str(&line);
             if let Ok(manifest) = serde_json::from_str(&text) {
                 return Ok(Self { process, manifest });

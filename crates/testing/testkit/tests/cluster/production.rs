@@ -1,6 +1,6 @@
 //! `ande devnet --production`, used as `docs/chain-owners/rehearse.md` describes.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
 use alloy::{
     primitives::{Address, U256},
@@ -8,19 +8,19 @@ use alloy::{
 };
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_devnet::{Account, Ports, cli_binary};
-use ande_testkit::{WrongClock, json_in, run_program};
+use ande_testkit::{WrongClock, json_in, run_program_within};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::devnet::{BUSY, Devnet};
+use crate::devnet::{BUSY, Devnet, LAUNCH};
 
 const TIMELOCK_SECONDS: u64 = 48 * 3_600;
 
 /// Runs `ande` beside the rehearsal's directory, and returns its result.
 async fn ande(dir: &Path, line: &str) -> Result<Value> {
     let args: Vec<_> = line.split(' ').chain(["--json"]).collect();
-    json_in(&run_program(&cli_binary()?, &args, dir).await?)
+    json_in(&run_program_within(LAUNCH, &cli_binary()?, &args, dir).await?)
 }
 
 /// Runs a command that must fail with these words.
@@ -64,6 +64,9 @@ async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
     fails(dir, advance, "there is no rehearsal").await?;
     fails(dir, "devnet --production --validators 7", "cannot be used with").await?;
 
+    fs::write(dir.join("notes.txt"), "the user's own")?;
+    fails(dir, "devnet --production --dir .", "choose an empty --dir").await?;
+
     let offset = free_offset()?.to_string();
     let devnet = Devnet::start(&rehearsal, &["--production", "--port-offset", &offset]).await?;
     let l1 = devnet.manifest["l1_rpc"].as_str().wrap_err("no L1")?.to_owned();
@@ -97,6 +100,7 @@ async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
     let l1 = Rpc::new(l1, BUSY)?;
     ensure!(node.height().await.is_err() && l1.height().await.is_err(), "a child still runs");
     fails(dir, execute_batch, "is stopped").await?;
+    fails(dir, "devnet --production --port-offset 1", "are registered with").await?;
 
     let devnet = Devnet::start(&rehearsal, &["--production"]).await?;
     ensure!(node.block(1_u64).await? == Some(first_block), "another chain has begun");

@@ -25,7 +25,7 @@ const MULTISIG: Address = Address::repeat_byte(0x51);
 const GUARDIAN: Address = Address::repeat_byte(0x52);
 const TREASURY: Address = Address::repeat_byte(0x53);
 const ATTESTER: Address = Address::repeat_byte(0x54);
-/// The transactions of a network with a new token.
+/// The transactions of a network with a new token, a sponsor and the pool factory.
 const STEPS: u64 = 17;
 
 /// Returns one more validator than the contract's profile needs for a launch.
@@ -110,6 +110,11 @@ impl Team {
             "bridge.attesters",
             &format!("[{{ address = '{ATTESTER}', url = 'http://a:1' }}]"),
         );
+        team.edit(|file| {
+            file["sponsor"] = toml_edit::table();
+            file["pools"] = toml_edit::table();
+        });
+        team.set("pools.factory", "true");
         team
     }
 

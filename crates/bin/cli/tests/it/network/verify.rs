@@ -14,7 +14,7 @@ use ande_devnet::repository_root;
 use ande_execution::EvmGenesis;
 use serde_json::{Value, json};
 
-use super::{L1, MULTISIG, TREASURY, Team, address, assert_contains, validators};
+use super::{L1, MULTISIG, STEPS, TREASURY, Team, address, assert_contains, validators};
 
 sol! {
     function grantRole(bytes32 role, address account);
@@ -31,6 +31,30 @@ fn differences(team: &Team, l1: &L1) -> String {
     let ran = team.run(&["verify", "--l1-rpc", &l1.url()]);
     assert_eq!(ran.code, 3, "{ran:?}");
     ran.out
+}
+
+fn remove_optional_contracts(team: &Team) {
+    team.edit(|file| file.retain(|key, _| !["sponsor", "pools"].contains(&key)));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_sponsor_and_the_pool_factory_are_optional() {
+    let (plain, l1) = (Team::ready(), L1::start().await);
+    remove_optional_contracts(&plain);
+    plain.deploy(&l1).await;
+    assert_eq!(l1.nonce(plain.deployer).await, STEPS - 2);
+    assert_eq!(plain.network()["contracts"]["sponsor"], Value::Null);
+    assert_eq!(plain.json(&["verify", "--l1-rpc", &l1.url()])["differences"], json!([]));
+
+    // A deployment has both, although its file asks for neither.
+    let full = Team::ready();
+    full.deploy(&l1).await;
+    remove_optional_contracts(&full);
+    let verified = full.run(&["verify", "--l1-rpc", &l1.url()]);
+    assert_eq!(verified.code, 0, "{verified:?}");
+    assert_eq!((verified.out + &verified.err).matches("does not ask for").count(), 2);
+    full.json(&["apply", "--l1-rpc", &l1.url()]);
+    assert_eq!(l1.nonce(full.deployer).await, STEPS);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -41,8 +41,7 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
     );
     for (key, value) in [
         ("chain.id", "31337"),
-        ("chain.block_time", "2"),
-        ("chain.gas_limit", "'plenty'"),
+        ("chain.gas_limit", "1"),
         ("owner.timelock_hours", "24"),
         ("owner.executors", &json!([alloy::primitives::Address::ZERO]).to_string()),
         ("validators.owners", &json!([one, two, two, team.deployer, mistyped]).to_string()),
@@ -52,7 +51,6 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("bridge.attesters", &attesters),
         ("bridge.threshold", "1"),
         ("bridge.withdrawal_delay_seconds", "604801"),
-        ("batches.data", "'ipfs'"),
         ("sponsor.delay_seconds", "59"),
         ("sponsor.max_fee_ether", "'0.00009'"),
         ("sponsor.daily_limit_ether", "'0.00008'"),
@@ -63,7 +61,6 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
     }
     let wrong = [
         ("id =", "chain.id must differ from l1.chain_id"),
-        ("block_time =", "chain.block_time is unknown"),
         ("gas_limit", "chain.gas_limit must be a whole number from 20000000"),
         ("timelock_hours", "owner.timelock_hours must be a whole number from 48 to 336"),
         ("executors", "owner.executors[0] must not be the zero address"),
@@ -79,7 +76,6 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("{ url", "bridge.attesters[1].url becomes public"),
         ("threshold", "bridge.threshold must be a whole number from 2 to 2"),
         ("withdrawal_delay", "bridge.withdrawal_delay_seconds must be a whole number from 1 to"),
-        ("data", "batches.data must be \"auto\""),
         ("delay_seconds", "sponsor.delay_seconds must be a whole number from 60 to 3600"),
         ("max_fee_ether", "sponsor.max_fee_ether must be at least 0.0001"),
         ("daily_limit_ether", "sponsor.daily_limit_ether must be from sponsor.max_fee_ether"),

@@ -4,7 +4,7 @@ use alloy::{primitives::Address, providers::Provider as _};
 use ande_config::{ClusterConfig, Mode, NodeConfig};
 use ande_execution::BridgeLink;
 use ande_ops::{
-    cluster::members::{REQUEST_TIMEOUT, provider_of, rpc},
+    cluster::{REQUEST_TIMEOUT, provider_of, rpc},
     nodes::{ask_one, direct_client},
 };
 use eyre::{Result, bail, ensure, eyre};
@@ -90,7 +90,6 @@ pub(super) fn check_order(
 mod tests {
     use ande_config::ClusterMember;
     use ande_l1::test_support::Anvil;
-    use ande_ops::nodes::test_support::signer;
     use ande_primitives::{Era, Height, NodeId};
 
     use super::*;
@@ -107,17 +106,17 @@ mod tests {
 
     #[test]
     fn the_bridge_of_the_genesis_must_remain_deployable() {
-        let link = BridgeLink { l1_chain_id: 1, bridge: signer(1).create(0) };
-        check_bridge(link, 1, signer(2)).unwrap();
+        let link = BridgeLink { l1_chain_id: 1, bridge: Address::repeat_byte(1).create(0) };
+        check_bridge(link, 1, Address::repeat_byte(2)).unwrap();
         let error = |chain_id, owner| check_bridge(link, chain_id, owner).unwrap_err().to_string();
-        assert!(error(5, signer(2)).contains("serves chain 5"));
-        assert!(error(1, signer(1)).contains("choose another owner key"));
+        assert!(error(5, Address::repeat_byte(2)).contains("serves chain 5"));
+        assert!(error(1, Address::repeat_byte(1)).contains("choose another owner key"));
     }
 
     #[test]
     fn members_register_in_the_order_of_their_priority() {
         let member = |id: u8| ClusterMember {
-            signer: signer(id),
+            signer: Address::repeat_byte(id),
             node_id: NodeId([id; 32].into()),
             endpoint: format!("http://node-{id}").parse().unwrap(),
         };
@@ -133,15 +132,19 @@ mod tests {
             for (registered, own, next) in
                 [(0, 1, None), (0, 3, Some(1)), (1, 3, Some(2)), (2, 3, None), (1, 1, None)]
             {
-                let registered: Vec<_> = (1..=registered).map(signer).collect();
-                let refusal = check_order(&cluster(mode), &registered, signer(own)).err();
+                let registered: Vec<_> = (1..=registered).map(Address::repeat_byte).collect();
+                let refusal =
+                    check_order(&cluster(mode), &registered, Address::repeat_byte(own)).err();
                 assert_eq!(refusal.is_some(), next.is_some(), "{refusal:?}");
                 if let Some((refusal, next)) = refusal.zip(next) {
                     assert!(refusal.to_string().contains(&format!("node-{next}/ first")));
                 }
             }
-            assert!(check_order(&cluster(mode), &[], signer(9)).is_ok(), "a follower");
+            assert!(
+                check_order(&cluster(mode), &[], Address::repeat_byte(9)).is_ok(),
+                "a follower"
+            );
         }
-        assert!(check_order(&cluster(Mode::Rotating), &[], signer(3)).is_ok());
+        assert!(check_order(&cluster(Mode::Rotating), &[], Address::repeat_byte(3)).is_ok());
     }
 }

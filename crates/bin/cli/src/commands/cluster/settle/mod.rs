@@ -16,18 +16,17 @@ use alloy::{
     providers::Provider as _,
 };
 use ande_client::{
-    address::parse_address,
-    amount::parse_tokens,
-    deployment::{check_node_starts, signer},
-    send::refused,
-    text::note,
+    address::parse_address, amount::parse_tokens, deployment::signer, send::refused, text::note,
     voting_key,
 };
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
-use ande_deploy::{Contracts, Profile};
+use ande_deploy::{Contracts, Profile, nodes::start_check::check_node_starts};
 use ande_l1::{L1Client, Timing, check_timing};
-use ande_ops::fitness::Role;
+use ande_ops::{
+    cluster::{local_provider, require_fit, rpc, voters},
+    fitness::Role,
+};
 use ande_signing::keys::read_validator_key;
 use ande_util::text_file::{read_text, replace_text};
 use clap::Args;
@@ -40,10 +39,6 @@ use self::{
     checks::{check_bridge, check_genesis, check_history, check_order},
     contracts::signers,
     plan::{lines, steps},
-};
-use super::{
-    members::{local_provider, rpc, voters},
-    readiness::require_fit,
 };
 use crate::{config_file::ConfigFile, output::Output, password::Password};
 
