@@ -233,7 +233,7 @@ impl Service {
         let key = self.store.export()?;
         self.directory.record_export()?;
         warn!(validator = %key.address(), "exported the key; this signer signs nothing now");
-        Ok(KeyBundle { key: SecretKey::of(&key), records: guards.export() })
+        Ok(KeyBundle { key: SecretKey::from_key(&key), records: guards.export() })
     }
 
     /// Deletes an exported key. Its records stay, in case the key returns.

@@ -56,7 +56,7 @@ impl Namespace {
     }
 
     /// Namespace of a method; none for `rpc_modules`, which every listener serves.
-    pub(crate) fn of(method: &str) -> Option<Self> {
+    pub(crate) fn from_method(method: &str) -> Option<Self> {
         match method.split_once('_')?.0 {
             // Otterscan was made for Erigon, and asks one method by that name.
             "erigon" => Some(Self::Ots),
@@ -119,11 +119,11 @@ mod tests {
     fn names_are_read_back() {
         for namespace in Namespace::ALL {
             assert_eq!(namespace.to_string().parse(), Ok(namespace));
-            assert_eq!(Namespace::of(&format!("{namespace}_any_thing")), Some(namespace));
+            assert_eq!(Namespace::from_method(&format!("{namespace}_any_thing")), Some(namespace));
         }
         assert!("Eth".parse::<Namespace>().is_err());
-        assert_eq!(Namespace::of("rpc_modules"), None);
-        assert_eq!(Namespace::of("eth"), None);
+        assert_eq!(Namespace::from_method("rpc_modules"), None);
+        assert_eq!(Namespace::from_method("eth"), None);
         assert!(!RpcApis::default().public.contains(&Namespace::Debug));
         assert!(RpcApis::default().ops.contains(&Namespace::Debug));
     }

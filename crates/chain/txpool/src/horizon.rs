@@ -19,7 +19,7 @@ pub struct GossipPriority {
 }
 
 impl GossipPriority {
-    fn of(entry: &Entry, queue: &Queue, base_fee: u128) -> Self {
+    fn new(entry: &Entry, queue: &Queue, base_fee: u128) -> Self {
         let before = Reverse(queue.nonces_before(entry.tx.nonce()));
         Self { tip: entry.tx.effective_tip(base_fee), before }
     }
@@ -31,7 +31,7 @@ impl Pool {
     pub fn gossip_priority(&self, hash: &B256) -> Option<GossipPriority> {
         let entry = self.by_hash.get(hash)?;
         let queue = self.by_sender.get(&entry.tx.sender())?;
-        Some(GossipPriority::of(entry, queue, self.base_fee()))
+        Some(GossipPriority::new(entry, queue, self.base_fee()))
     }
 
     /// Returns the priority of the `count`-th best transaction, or `None` if no more than `count`
@@ -46,7 +46,7 @@ impl Pool {
         let is_ready =
             |queue: &&Queue| queue.run().next().is_some_and(|next| pays_enough(&next.tx));
         let priorities = self.by_sender.values().filter(is_ready).flat_map(|queue| {
-            queue.entries().map(move |entry| GossipPriority::of(entry, queue, base_fee))
+            queue.entries().map(move |entry| GossipPriority::new(entry, queue, base_fee))
         });
         let mut priorities: Vec<GossipPriority> = priorities.collect();
         if priorities.len() <= count {

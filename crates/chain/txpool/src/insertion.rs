@@ -50,7 +50,7 @@ impl Pool {
         let account = self.read_sender(&tx)?;
         let slot = self.find_slot(&tx, account)?;
         self.check_delegations(&tx, account.unwrap_or_default())?;
-        self.put(tx, slot, now, Queue::of(Ok(account)))
+        self.put(tx, slot, now, Queue::from_account(Ok(account)))
     }
 
     /// Checks fee, nonce, balance and replacement price, as [`insert`](Self::insert) will. Callers use it to reject a
@@ -64,7 +64,7 @@ impl Pool {
         sender: Address,
     ) -> Result<(), PoolError> {
         let tx = tx.without_authorities(sender);
-        let first = Queue::of(Ok(self.read_sender(&tx)?));
+        let first = Queue::from_account(Ok(self.read_sender(&tx)?));
         self.check_account(&tx, self.by_sender.get(&sender).unwrap_or(&first)).map(drop)
     }
 
@@ -180,7 +180,7 @@ impl Pool {
         tx: &PooledTransaction,
         account: Option<Account>,
     ) -> Result<Slot, PoolError> {
-        let (nonce, first) = (tx.nonce(), Queue::of(Ok(account)));
+        let (nonce, first) = (tx.nonce(), Queue::from_account(Ok(account)));
         let queue = self.by_sender.get(&tx.sender()).unwrap_or(&first);
         let replaces = self.check_account(tx, queue)?;
         let (eviction_rank, held, limit) = if queue.reaches(nonce) {

@@ -228,7 +228,7 @@ impl Pool {
         self.reserve_authorities(&entry.tx);
         self.by_hash.insert(entry.tx.hash(), entry.clone());
         if !self.by_sender.contains_key(&sender) {
-            self.by_sender.insert(sender, Queue::of(self.accounts.account(sender)));
+            self.by_sender.insert(sender, Queue::from_account(self.accounts.account(sender)));
         }
         self.edit(sender, |queue| queue.insert(entry));
     }

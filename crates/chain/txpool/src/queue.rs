@@ -63,7 +63,7 @@ pub(crate) struct Queue {
 impl Queue {
     /// An empty queue. An account that cannot be read holds everything back until it is read
     /// again.
-    pub(crate) fn of(account: Result<Option<Account>, AccountError>) -> Self {
+    pub(crate) fn from_account(account: Result<Option<Account>, AccountError>) -> Self {
         let unread = account.is_err();
         let account = account.unwrap_or_else(|_| Some(Account::default()));
         Self { account, unread, ..Self::default() }

@@ -33,7 +33,7 @@ impl Parent {
 
     /// The block with this header.
     #[must_use]
-    pub fn of(header: &Header) -> Self {
+    pub fn from_header(header: &Header) -> Self {
         Self {
             height: header.height,
             hash: header.hash(),

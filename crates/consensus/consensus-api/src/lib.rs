@@ -71,4 +71,4 @@ pub use ports::{
 pub use seen_votes::SeenVotes;
 pub use signer::{ConsensusSigner, NoSigner, SignError};
 pub use slashing_protection::{HighWater, SlashingProtection, VoteHistory};
-pub use view::{EnginePhase, SET_PATIENCE, View};
+pub use view::{EnginePhase, SET_WAIT_NOTICE, View};

@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 use alloy_primitives::Address;
 use ande_primitives::{Epoch, Height, NodeId, Round, Skip};
 
-/// After this long without the set of a height an engine [says](EnginePhase::WaitingForSet) that it waits.
-pub const SET_PATIENCE: Duration = Duration::from_millis(200);
+/// Time without a height's validator set after which an engine reports [`EnginePhase::WaitingForSet`].
+pub const SET_WAIT_NOTICE: Duration = Duration::from_millis(200);
 
 /// What the engine is doing.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -227,7 +227,7 @@ pub(crate) struct ValidatorSet {
 
 impl ValidatorSet {
     /// The set of the height that starts.
-    pub(crate) fn of(start: &StartHeight) -> Self {
+    pub(crate) fn from_start(start: &StartHeight) -> Self {
         let StartHeight { set, skip_base, .. } = start;
         let [each, all] = if set.quorum.is_majority() { [4, 3] } else { [1, 1] };
         let validators = set
@@ -360,7 +360,7 @@ mod tests {
         {
             let set = EpochSet { quorum, committee: committee.clone(), ..set() };
             let start = StartHeight::after(Parent::genesis(B256::ZERO), set.into());
-            let set = ValidatorSet::of(&start);
+            let set = ValidatorSet::from_start(&start);
             let (weight, total) = (set.validators[0].voting_power(), set.total_voting_power());
             let least =
                 |needed: ThresholdParam| (1..=3).find(|count| needed.is_met(count * weight, total));

@@ -122,16 +122,6 @@ pub fn has_fallback(config: &NodeConfig) -> bool {
     config.fallback().is_some() || verify::too_early(config).is_some()
 }
 
-/// Whether the data directory has already left the contract.
-pub(crate) async fn has_begun(
-    config: &NodeConfig,
-    chain: &ChainReader,
-) -> Result<bool, MembershipError> {
-    let Some(cluster) = config.fallback() else { return Ok(false) };
-    let is_free = chain.identity().consensus.is_zero();
-    Ok(is_free && chain.eras().await?.iter().any(|start| start.era == cluster.era))
-}
-
 /// Whether the chain has every block below `first`. Blocks that a new era has reorged out do not
 /// count: they are still stored if the node stopped right after it read that era, and are dropped
 /// later in this start.

@@ -16,7 +16,7 @@ use ande_store::{ChainIdentity, ChainReader, Store};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::{error::MembershipError, fallback};
+use crate::error::MembershipError;
 
 /// Number of eras that are reserved for the current phase when the next phase is prepared. Each
 /// cluster change or halt uses one era.
@@ -34,7 +34,7 @@ pub async fn present(config: NodeConfig) -> Result<NodeConfig, MembershipError> 
         return Ok(config);
     }
     let Some(chain) = ChainReader::find(&config.data_dir).await? else { return Ok(config) };
-    if fallback::has_begun(&config, &chain).await? {
+    if has_left_contract(&config, &chain).await? {
         return Ok(config.since_fallback());
     }
     let is_bound = config.later_contract.as_ref().is_some_and(|it| is_bound(&chain, it));
@@ -84,7 +84,7 @@ pub struct GuardPaths {
 impl GuardPaths {
     /// Returns the paths in the phase that `now` describes.
     #[must_use]
-    pub fn of(now: &NodeConfig) -> Self {
+    pub fn from_config(now: &NodeConfig) -> Self {
         let behind =
             |link: &PathBuf| std::fs::read_link(link).ok().map(|to| link.with_file_name(to));
         let links = std::iter::successors(Some(now.keys.guard.clone()), behind);
@@ -112,7 +112,7 @@ pub fn switch_guard(
 ) -> Result<(), MembershipError> {
     // A chain with a single phase has a single file. A wrong file is rejected when it is opened.
     let Some(key) = key.filter(|_| configured.until().is_some()) else { return Ok(()) };
-    let GuardPaths { current: guard, own, other } = &GuardPaths::of(now);
+    let GuardPaths { current: guard, own, other } = &GuardPaths::from_config(now);
     let moved = |source| MembershipError::MoveGuard { guard: guard.clone(), source };
     let next = guard.with_added_extension("next");
     let is_of = |phase: &NodeConfig| match GuardedSigner::open(key.clone(), phase.domain(), guard) {
@@ -182,6 +182,16 @@ pub async fn watch_others(
         }
     };
     stop.run_until_cancelled(left_behind).await.map(|()| store.era().next())
+}
+
+/// Whether the data directory has already left the contract.
+async fn has_left_contract(
+    config: &NodeConfig,
+    chain: &ChainReader,
+) -> Result<bool, MembershipError> {
+    let Some(cluster) = config.fallback() else { return Ok(false) };
+    let is_free = chain.identity().consensus.is_zero();
+    Ok(is_free && chain.eras().await?.iter().any(|start| start.era == cluster.era))
 }
 
 #[cfg(test)]

@@ -102,7 +102,7 @@ pub fn build_on(
     let first = commits.first().ok_or(ContentError::Empty)?;
     check_start(&previous, &first.block, set)?;
     let prefix = &commits[..structural_cut(&previous, commits, set, limits)];
-    let (data, prefix) = match Outline::of(&first.block) {
+    let (data, prefix) = match Outline::from_block(&first.block) {
         Some(_) => compact_that_fits(columns, prefix, set, limits)?,
         None => largest_that_fits(prefix, limits)?,
     };

@@ -67,7 +67,7 @@ pub(crate) fn derive(
         tx_count: u32::try_from(hashes.len()).unwrap_or(u32::MAX),
         parent_batch_hash: previous.hash,
         last_block_hash,
-        state_root: ExecutionRoots::of(last)?.state,
+        state_root: ExecutionRoots::from_block(last)?.state,
         tx_root: inclusion_root(&hashes),
         forced_acc,
         skips_hash: keccak256(&skips),

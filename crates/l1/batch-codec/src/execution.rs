@@ -29,7 +29,7 @@ impl ExecutionRoots {
         rest.is_empty().then_some(Self { state, transactions })
     }
 
-    pub(crate) fn of(block: &Block) -> Result<Self, BatchError> {
+    pub(crate) fn from_block(block: &Block) -> Result<Self, BatchError> {
         Self::decode(&block.execution).ok_or(BatchError::ExecutionHeader(block.height()))
     }
 }
@@ -40,7 +40,7 @@ impl ExecutionRoots {
 /// # Errors
 /// They are others, or the execution header is none.
 pub fn check_transactions(block: &Block) -> Result<(), BatchError> {
-    if block.transactions.root() == ExecutionRoots::of(block)?.transactions {
+    if block.transactions.root() == ExecutionRoots::from_block(block)?.transactions {
         Ok(())
     } else {
         Err(BatchError::Transactions(block.height()))

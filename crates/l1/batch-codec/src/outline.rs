@@ -26,7 +26,7 @@ impl Outline {
     /// Returns `None` for a block before Prague. Its batch has format 1, and every node must cut the
     /// same batches that the chain has already signed.
     #[must_use]
-    pub fn of(block: &Block) -> Option<Self> {
+    pub fn from_block(block: &Block) -> Option<Self> {
         let PayloadView::List(fields) =
             alloy_rlp::Header::decode_raw(&mut &block.execution[..]).ok()?
         else {

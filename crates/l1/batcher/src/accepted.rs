@@ -66,7 +66,7 @@ pub(crate) struct AcceptedBatch {
 
 impl Accepted {
     /// Creates a reader that uses quorum reads on the source's endpoints.
-    pub(crate) async fn of(
+    pub(crate) async fn open(
         source: &DerivationSource,
         store: &Store,
         until: &L1Block,

@@ -47,7 +47,7 @@ pub(crate) struct BlobBundles {
 
 impl BlobBundles {
     /// Returns the blobs of `data` with their commitments and proofs.
-    pub(crate) async fn of(
+    pub(crate) async fn get_or_build(
         &mut self,
         index: u64,
         data: &Bytes,
@@ -141,7 +141,8 @@ mod tests {
     #[tokio::test]
     async fn blobs_are_kept_until_their_batch_is_accepted() {
         let (mut bundles, data) = (BlobBundles::default(), Bytes::from_static(b"data"));
-        let bundle = Arc::downgrade(&bundles.of(1, &data, BlobForm::Eip4844).await.unwrap());
+        let bundle =
+            Arc::downgrade(&bundles.get_or_build(1, &data, BlobForm::Eip4844).await.unwrap());
         let (computation, result) = oneshot::channel();
         bundles.running = Some(Running { index: 2, data, result });
         let kept = [0, 1, 2].map(|accepted| {

@@ -151,7 +151,7 @@ impl OpenBatch {
     fn read_new_commits(&mut self) {
         for commit in &self.commits[self.waits.len()..] {
             let last = self.waits.last().copied().unwrap_or_default();
-            self.waits.push(last.after(Paid::of(&self.fees, &commit.block)));
+            self.waits.push(last.after(Paid::from_block(&self.fees, &commit.block)));
         }
     }
 
@@ -197,7 +197,7 @@ impl OpenBatch {
         let commits = &commits[..count];
         // In format 1 the size depends on the certificate, and must never decide.
         let max_data_bytes =
-            Outline::of(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
+            Outline::from_block(&commits[0].block).map_or(MAX_DATA_BYTES, |_| rules.max_data_bytes);
         let limits = BatchLimits { max_data_bytes, max_blocks: MAX_BATCH_BLOCKS };
         let recipient = fee_recipient(fees, commits.iter().map(|commit| &commit.block));
         ande_batch_codec::build_on(columns, commits, set, recipient, &limits).map(Some)

@@ -27,7 +27,7 @@ pub(crate) struct Puts {
 
 impl Puts {
     /// Returns a pointer to `data` once the DA layer has it.
-    pub(crate) async fn of(
+    pub(crate) async fn get_or_start(
         &mut self,
         index: u64,
         data: &Bytes,

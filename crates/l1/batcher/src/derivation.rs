@@ -100,7 +100,7 @@ impl L1Derivation {
     ) -> Result<Self, BatcherError> {
         source.client.wait_out_rate_limits();
         let client = source.client.by_majority();
-        let accepted = Accepted::of(&source, &store, &until).await?;
+        let accepted = Accepted::open(&source, &store, &until).await?;
         let last = read_tip(&client, accepted.coordinators.present(), until.hash).await?;
         let at = BlockId::hash(until.hash);
         let era = Era(client.call(source.consensus, &AndeConsensus::eraCall {}, at).await?);
@@ -285,7 +285,7 @@ pub async fn read_final_batch(
 ) -> Result<BatchRow, BatcherError> {
     let unreadable = |reason: &str| BatcherError::Unreadable { index, reason: reason.into() };
     let latest = source.client.by_majority().latest_block().await?;
-    let accepted = Accepted::of(source, store, &latest).await?;
+    let accepted = Accepted::open(source, store, &latest).await?;
     let acceptance = accepted.since(index, l1_block..=l1_block).await?.remove(&index);
     let acceptance = acceptance.filter(|_| l1_block <= final_block).ok_or_else(|| {
         unreadable("it was not accepted in the given L1 block, or that block is not final yet")

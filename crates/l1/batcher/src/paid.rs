@@ -17,7 +17,7 @@ pub(crate) struct Paid {
 
 impl Paid {
     /// Returns `None` for a block with fees off.
-    pub(crate) fn of(fees: &FeeSchedule, block: &Block) -> Option<Self> {
+    pub(crate) fn from_block(fees: &FeeSchedule, block: &Block) -> Option<Self> {
         let params = *fees.at(block.header.timestamp_ms / 1_000)?;
         let header = execution_header(block).filter(|header| header.beneficiary == FUND)?;
         let closing = ClosingCall::of_block(&header, &block.transactions).map(|call| call.closing);
@@ -35,12 +35,12 @@ pub(crate) fn fee_recipient<'a>(
     let mut newest_first = blocks.rev().peekable();
     let Some(&last) = newest_first.peek() else { return Address::ZERO };
     let proposer = last.header.proposer;
-    if Paid::of(fees, last).is_none() {
+    if Paid::from_block(fees, last).is_none() {
         return execution_header(last).map_or(proposer, |header| header.beneficiary);
     }
     // The beneficiary is the fund, and only closing calls name the proposer's recipient.
     let own = newest_first.filter(|block| block.header.proposer == proposer);
-    own.filter_map(|block| Paid::of(fees, block)?.closing)
+    own.filter_map(|block| Paid::from_block(fees, block)?.closing)
         .map(|it| it.recipient)
         .next()
         .unwrap_or(proposer)

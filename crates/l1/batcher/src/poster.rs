@@ -14,7 +14,7 @@ use tracing::{debug, info};
 use crate::{
     BatcherError, Ledger,
     prepare::Preparer,
-    steps::{Role, Step, steps},
+    steps::{Role, Step},
     submit::{Posted, Submitter},
     turn::{TakenOver, posting_rank},
 };
@@ -149,7 +149,7 @@ impl Poster {
             }
         }
         let turn = submitter.transactions.turn().await;
-        let steps = steps(submitter, row, bundle).await?;
+        let steps = submitter.steps(row, bundle).await?;
         for (place, step) in steps.iter().enumerate() {
             let meanwhile = async {
                 let mut queue = Queue { preparer, submitter, turn: &turn, before: Vec::new() };
@@ -196,7 +196,7 @@ impl Queue<'_> {
         }
         let (submitter, mut last) = (self.submitter, first.header);
         while let Some((row, bundle)) = self.preparer.ahead(last.batch_index + 1).await? {
-            let steps = steps(submitter, &row, bundle.as_ref()).await?;
+            let steps = submitter.steps(&row, bundle.as_ref()).await?;
             if row.header.parent_batch_hash != last.content_hash()
                 || !self.push(&row, &steps).await?
             {

@@ -84,7 +84,7 @@ impl Preparer {
         let (da, bundle) = match kind {
             DaKind::Blobs => {
                 let form = self.transactions.blob_form().unwrap_or(self.config.blob_form);
-                let bundle = self.bundles.lock().await.of(index, &row.data, form).await?;
+                let bundle = self.bundles.lock().await.get_or_build(index, &row.data, form).await?;
                 (pointer(&bundle, row.data.len()), Some(bundle))
             }
             DaKind::Calldata => (DaPointer::calldata(&row.data), None),
@@ -144,7 +144,7 @@ impl Preparer {
         }
         let index = row.header.batch_index;
         let layer = self.layer.as_ref().ok_or(BatcherError::NoLayer(index))?;
-        self.puts.lock().await.of(index, &row.data, layer, self.ledger.store()).await
+        self.puts.lock().await.get_or_start(index, &row.data, layer, self.ledger.store()).await
     }
 
     /// The row with a certificate, collected now if it has none. None when the attempt is used up

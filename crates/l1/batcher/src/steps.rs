@@ -1,15 +1,15 @@
-//! The transactions that post a batch: one, and before it one for each group of blobs that this has no room for.
+//! The transactions that post a batch: one that stages each surplus group of blobs, then the submission.
 
 use std::sync::Arc;
 
-use alloy::sol_types::SolCall as _;
+use alloy::{primitives::Address, sol_types::SolCall as _};
 use ande_batch_codec::TRANSACTION_BLOBS;
 use ande_contracts::AndeSequencerCoordinator::stageBlobsCall;
-use ande_l1::{BlobBundle, L1Error, TxRequest, staged_until};
+use ande_l1::{BlobBundle, L1Client, L1Error, RefundTag, TxRequest, staged_until};
 use ande_primitives::blob_commitment;
 use ande_store::BatchRow;
 
-use crate::{submission::Submission, submit::Submitter};
+use crate::submission::Submission;
 
 /// Seconds that a staged group must have left; otherwise it is staged again.
 const STAGED_FOR: u64 = 3_600;
@@ -32,16 +32,17 @@ pub(crate) struct Step {
 
 /// What is left to send of a batch with these blobs, in order; nothing without a certificate.
 pub(crate) async fn steps(
-    submitter: &Submitter,
+    client: &L1Client,
+    coordinator: Address,
+    tag: &RefundTag,
     row: &BatchRow,
     bundle: Option<&Arc<BlobBundle>>,
 ) -> Result<Vec<Step>, L1Error> {
-    let (client, coordinator) = (submitter.transactions.client(), submitter.coordinator());
     let hashes = bundle.map(|bundle| bundle.versioned_hashes());
-    let Some(submission) = Submission::of(row, hashes) else { return Ok(Vec::new()) };
+    let Some(submission) = Submission::new(row, hashes) else { return Ok(Vec::new()) };
     let request = |call: &[u8], blobs| TxRequest {
         blobs,
-        ..TxRequest::call(coordinator, submitter.tag.append_to(call))
+        ..TxRequest::call(coordinator, tag.append_to(call))
     };
     let mut groups = bundle.map(|bundle| bundle.split(TRANSACTION_BLOBS)).unwrap_or_default();
     let (last, index, mut steps) = (groups.pop(), row.header.batch_index, Vec::new());

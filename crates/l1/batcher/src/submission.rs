@@ -40,7 +40,7 @@ pub(crate) enum SubmittedData {
 
 impl Submission {
     /// Of a batch, with the versioned hashes of its blobs if it has any. None without a certificate.
-    pub(crate) fn of(row: &BatchRow, hashes: Option<Vec<B256>>) -> Option<Self> {
+    pub(crate) fn new(row: &BatchRow, hashes: Option<Vec<B256>>) -> Option<Self> {
         let data = match hashes {
             Some(hashes) => SubmittedData::Blobs(hashes),
             None if row.da.kind == DaKind::Celestia => SubmittedData::Layer,

@@ -1,6 +1,6 @@
 //! Sends a certified batch to the contract and waits until it is accepted.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use alloy::{eips::BlockId, primitives::Address, sol_types::SolCall as _};
 use ande_contracts::{
@@ -8,7 +8,7 @@ use ande_contracts::{
     da_pointer_to_sol, quorum_certificate_to_sol,
 };
 use ande_l1::{
-    L1Error, L1View, Queued, RefundTag, TxError, TxManager, TxRequest, TxStatus, TxTurn,
+    BlobBundle, L1Error, L1View, Queued, RefundTag, TxError, TxManager, TxRequest, TxStatus, TxTurn,
 };
 use ande_primitives::DaKind;
 use ande_store::{BatchRow, BatchState};
@@ -21,7 +21,7 @@ use tracing::{debug, info};
 
 use crate::{
     BatcherError, Ledger,
-    steps::{Role, Step},
+    steps::{Role, Step, steps},
 };
 
 /// Extra time, beyond the next poll, to wait for this node's receipt after the batch is seen
@@ -58,6 +58,15 @@ pub(crate) enum Posted {
 impl Submitter {
     pub(crate) fn coordinator(&self) -> Address {
         self.view.borrow().coordinators.present()
+    }
+
+    /// Returns the transactions that are left to send for a batch.
+    pub(crate) async fn steps(
+        &self,
+        row: &BatchRow,
+        bundle: Option<&Arc<BlobBundle>>,
+    ) -> Result<Vec<Step>, L1Error> {
+        steps(self.transactions.client(), self.coordinator(), &self.tag, row, bundle).await
     }
 
     /// Simulates the submission before any fee is paid. Returns false if the contract already has

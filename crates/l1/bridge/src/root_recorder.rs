@@ -143,7 +143,7 @@ impl RootRecorder {
         if index <= bridge.last_recorded() {
             return Ok(None);
         }
-        let Some(next) = RootRecord::of(&sender.store, index).await? else { return Ok(None) };
+        let Some(next) = RootRecord::load(&sender.store, index).await? else { return Ok(None) };
         let recorded = sender.store.batch_summary(bridge.last_recorded()).await?;
         let change = if next.claim.message_root != bridge.root() {
             Change::MessageRoot

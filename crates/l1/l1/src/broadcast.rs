@@ -9,10 +9,10 @@ use tokio::time::Instant;
 
 use crate::{
     Broadcast, L1Client, L1Error, SizeLimit, Standing, classify_refusal,
-    endpoint::{Endpoint, is_silent},
-    endpoints::{Endpoints, PATIENCE, next_before},
+    endpoint::{Endpoint, SizeCheck, is_silent},
+    endpoints::{Endpoints, SLOW_ENDPOINT_WAIT, next_before},
     log_span::is_throttled,
-    size_limit::{SizeCheck, is_too_large, request_bytes},
+    size_limit::{is_too_large, request_bytes},
 };
 
 /// Size of a transaction from which a lookup by hash is much cheaper than a second upload.
@@ -79,7 +79,7 @@ impl L1Client {
         while let Some((rank, response)) = next_before(&mut sent, until).await {
             // The other endpoints should get the transaction too, but must not delay the caller.
             if matches!(response, Response::Accepted) {
-                until = until.or_else(|| Some(Instant::now() + PATIENCE));
+                until = until.or_else(|| Some(Instant::now() + SLOW_ENDPOINT_WAIT));
             }
             responses.push((rank, response));
         }

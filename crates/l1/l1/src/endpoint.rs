@@ -21,7 +21,6 @@ use url::Url;
 
 use crate::{
     L1Error, SizeLimit,
-    size_limit::SizeCheck,
     transport::{Transport, cause},
 };
 
@@ -54,7 +53,7 @@ pub enum Standing {
 }
 
 impl Standing {
-    const fn of(code: u8) -> Self {
+    const fn from_code(code: u8) -> Self {
         match code {
             0 => Self::Agrees,
             1 => Self::Silent,
@@ -128,7 +127,7 @@ impl Endpoint {
     }
 
     pub(crate) fn standing(&self) -> Standing {
-        Standing::of(self.standing.load(Ordering::Relaxed))
+        Standing::from_code(self.standing.load(Ordering::Relaxed))
     }
 
     pub(crate) fn status(&self) -> EndpointStatus {
@@ -141,7 +140,7 @@ impl Endpoint {
 
     /// Records the endpoint's standing and logs a change.
     pub(crate) fn set_standing(&self, now: Standing) {
-        let before = Standing::of(self.standing.swap(now as u8, Ordering::Relaxed));
+        let before = Standing::from_code(self.standing.swap(now as u8, Ordering::Relaxed));
         let url = &self.shown;
         match now {
             _ if now == before => {}
@@ -268,6 +267,16 @@ pub fn bounded(text: &str) -> String {
         .map(|word| if word.contains("://") { "<url>" } else { word })
         .collect::<Vec<_>>()
         .join(" ")
+}
+
+/// What is known about the size limit of an endpoint.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum SizeCheck {
+    #[default]
+    Unknown,
+    Passed,
+    /// The endpoint rejected a request of this many bytes.
+    Rejected(usize),
 }
 
 #[cfg(test)]

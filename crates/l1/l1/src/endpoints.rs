@@ -23,8 +23,8 @@ use crate::{
     transport::transfer_time,
 };
 
-/// Wait for the slow ones once a majority answered.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(1);
+/// Time that the remaining endpoints get once a majority has responded.
+pub(crate) const SLOW_ENDPOINT_WAIT: Duration = Duration::from_secs(1);
 
 #[derive(Debug)]
 pub(crate) struct Endpoints {
@@ -187,7 +187,7 @@ impl Endpoints {
             };
             good += usize::from(answer.is_ok());
             if until.is_none() && good >= self.needed() {
-                until = Some(Instant::now() + PATIENCE);
+                until = Some(Instant::now() + SLOW_ENDPOINT_WAIT);
             }
             if let Some(place) = answers.get_mut(index) {
                 *place = Some(answer);
@@ -277,7 +277,7 @@ mod tests {
     #[test]
     fn too_many_requests_count_where_waiting_brings_a_majority() {
         let urls = [1, 2, 3].map(|port| format!("http://127.0.0.1:{port}").parse().unwrap());
-        let endpoints = Endpoints::new(&urls, 1, PATIENCE).unwrap();
+        let endpoints = Endpoints::new(&urls, 1, SLOW_ENDPOINT_WAIT).unwrap();
         let rpc = |text: &str| L1Error::Rpc { method: "", code: 0, message: text.to_owned() };
         let gateway =
             L1Error::Unreachable { tried: 1, url: String::new(), reason: "status 429".into() };

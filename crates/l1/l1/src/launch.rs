@@ -24,7 +24,7 @@ impl LaunchProgress {
     /// The view also lacks the launch while the final L1 state is unreadable, so call this only
     /// for a node without blocks.
     #[must_use]
-    pub fn of(view: &L1View) -> Option<Self> {
+    pub fn from_view(view: &L1View) -> Option<Self> {
         let config = view.config.filter(|_| !view.launched && view.era == Era(0))?;
         let active = view.validators.iter().filter(|it| it.status == ValidatorStatus::Active);
         Some(Self {

@@ -226,8 +226,8 @@ impl Poller {
                 warn!(%error, "cannot cache the L1 view for the next start")
             }
         }
-        if let Some(progress) = LaunchProgress::of(&next)
-            && Some(progress) != LaunchProgress::of(&before)
+        if let Some(progress) = LaunchProgress::from_view(&next)
+            && Some(progress) != LaunchProgress::from_view(&before)
             && self.store.latest() == Height(0)
         {
             info!("the chain has not launched: {progress}; {}", progress.remedy());

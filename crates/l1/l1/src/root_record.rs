@@ -87,7 +87,7 @@ impl RootRecord {
     ///
     /// # Errors
     /// The store fails.
-    pub async fn of(store: &Store, batch_index: u64) -> Result<Option<Self>, StoreError> {
+    pub async fn load(store: &Store, batch_index: u64) -> Result<Option<Self>, StoreError> {
         let Some(batch) = store.batch_summary(batch_index).await? else { return Ok(None) };
         let last = store.commit_at(batch.header.end_height).await?;
         Ok(last.and_then(|last| Self::new(&batch.header, &last.block)))
@@ -99,7 +99,7 @@ impl RootRecord {
     /// The store fails.
     pub async fn newest_settled(store: &Store) -> Result<Option<Self>, StoreError> {
         let Some(index) = newest_settled_batch(store).await? else { return Ok(None) };
-        Self::of(store, index).await
+        Self::load(store, index).await
     }
 }
 

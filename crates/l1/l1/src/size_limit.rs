@@ -10,7 +10,7 @@ use tracing::{info, warn};
 
 use crate::{
     L1Client, L1Error,
-    endpoint::{Endpoint, NO_RESPONSE},
+    endpoint::{Endpoint, NO_RESPONSE, SizeCheck},
     endpoints::Endpoints,
 };
 
@@ -39,16 +39,6 @@ impl SizeLimit {
     pub fn with_remedy(&self) -> String {
         format!("{self}; {SIZE_LIMIT_REMEDY}")
     }
-}
-
-/// What is known about the size limit of an endpoint.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum SizeCheck {
-    #[default]
-    Unknown,
-    Passed,
-    /// The endpoint rejected a request of this many bytes.
-    Rejected(usize),
 }
 
 /// Size of the request that sends a transaction: JSON has two hexadecimal digits per byte.

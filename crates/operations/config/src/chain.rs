@@ -2,11 +2,13 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use ande_execution::state::StateOptions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{checker::Checker, evm::RawEvm};
+use super::{
+    checker::Checker,
+    evm::{ExecutorConfig, RawEvm},
+};
 
 /// `[chain]`
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -59,35 +61,6 @@ pub struct ChainConfig {
     pub heartbeat: Duration,
     /// The executor and its settings.
     pub executor: ExecutorConfig,
-}
-
-/// The executor and its settings.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ExecutorConfig {
-    /// The embedded EVM.
-    Evm {
-        /// Genesis file.
-        genesis: PathBuf,
-        /// Retention and cache settings for state and receipts.
-        kept: StateOptions,
-        /// The number of recent blocks to retain, or `None` to retain all.
-        blocks: Option<u64>,
-        /// Whether to keep the index of logs and addresses.
-        index: bool,
-    },
-    /// Order without execution.
-    None,
-}
-
-impl ExecutorConfig {
-    /// Returns the executor's name in the configuration and in responses.
-    #[must_use]
-    pub const fn name(&self) -> &'static str {
-        match self {
-            Self::Evm { .. } => "evm",
-            Self::None => "none",
-        }
-    }
 }
 
 impl Checker {

@@ -1,10 +1,12 @@
 //! `[evm]`: pruning, archive mode, state caches and the log index.
 
+use std::path::PathBuf;
+
 use ande_execution::state::StateOptions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{chain::ExecutorConfig, checker::Checker};
+use super::checker::Checker;
 
 /// `[evm]`
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -47,6 +49,35 @@ pub enum History {
     Named(NamedHistory),
     /// The number of recent blocks to keep.
     Blocks(u64),
+}
+
+/// The executor and its settings.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ExecutorConfig {
+    /// The embedded EVM.
+    Evm {
+        /// Genesis file.
+        genesis: PathBuf,
+        /// Retention and cache settings for state and receipts.
+        kept: StateOptions,
+        /// The number of recent blocks to retain, or `None` to retain all.
+        blocks: Option<u64>,
+        /// Whether to keep the index of logs and addresses.
+        index: bool,
+    },
+    /// Order without execution.
+    None,
+}
+
+impl ExecutorConfig {
+    /// Returns the executor's name in the configuration and in responses.
+    #[must_use]
+    pub const fn name(&self) -> &'static str {
+        match self {
+            Self::Evm { .. } => "evm",
+            Self::None => "none",
+        }
+    }
 }
 
 impl History {

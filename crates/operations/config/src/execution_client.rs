@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 use url::Url;
 
 use super::{
-    chain::{ChainConfig, ExecutorConfig},
+    chain::ChainConfig,
     checker::{Checker, whole_millis},
     consensus::ConsensusTimeouts,
+    evm::ExecutorConfig,
 };
 
 /// `[execution_client]`

@@ -8,9 +8,7 @@ use serde_json::Value;
 use url::Url;
 
 use super::{
-    ConfigError, Overrides, RawConfig,
-    l2_variables::L2Variables,
-    layers::{Origin, layers},
+    ConfigError, Overrides, RawConfig, l2_variables::L2Variables, layers::layers, origin::Origin,
 };
 
 /// Keys whose values are URLs. Everything but the scheme, host and port may be a secret.

@@ -18,7 +18,7 @@ use url::Url;
 
 use super::{
     ClusterConfig, ClusterMember, ConfigProblems, Mode, NodeConfig, checker::whole_millis,
-    ignored_variables, layers::Variable,
+    ignored_variables, origin::Variable,
 };
 
 /// IPPAN-L2 variables that do not start with `L2_` or `IPPAN_`.

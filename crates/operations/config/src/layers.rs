@@ -15,6 +15,7 @@ use super::{
     l2_variables::{self, L2Variables},
     migrate::migrate,
     network_layer,
+    origin::Variable,
 };
 
 /// Merges all layers, from lowest to highest precedence. Also returns the notices of the file's
@@ -52,26 +53,6 @@ pub(super) fn layers(
     Ok((network_layer::apply(layers, file)?, notices))
 }
 
-/// The layer that set a key.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Origin {
-    Default,
-    File,
-    Environment,
-    Network,
-}
-
-impl Origin {
-    pub(super) fn find(layers: &Figment, key: &str) -> Self {
-        match layers.find_metadata(key).map(|metadata| metadata.name.as_ref()) {
-            Some(network_layer::LAYER) => Self::Network,
-            Some(name) if name.contains("environment") => Self::Environment,
-            Some(name) if name.contains("TOML") => Self::File,
-            _ => Self::Default,
-        }
-    }
-}
-
 /// Returns whether an environment variable of this name can affect a node.
 #[must_use]
 pub fn is_variable(name: &str) -> bool {
@@ -82,23 +63,6 @@ pub fn is_variable(name: &str) -> bool {
 /// from every unset `${NAME}`.
 fn is_empty(key: &str) -> bool {
     std::env::var_os(format!("ANDE_{key}")).is_some_and(|value| value.is_empty())
-}
-
-/// The value of one key, such as an environment variable that was converted to the key's type.
-pub(super) struct Variable {
-    pub(super) metadata: Metadata,
-    pub(super) key: String,
-    pub(super) value: Value,
-}
-
-impl Provider for Variable {
-    fn metadata(&self) -> Metadata {
-        self.metadata.clone()
-    }
-
-    fn data(&self) -> Result<Map<Profile, Dict>, Error> {
-        (&self.key, &self.value).data()
-    }
 }
 
 /// Converts variables whose inferred type does not fit their key. For example, `007` can be a name

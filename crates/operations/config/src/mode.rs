@@ -61,7 +61,7 @@ impl Mode {
 
     /// Infers the mode from the quorum and schedule of a validator set.
     #[must_use]
-    pub fn of(set: &EpochSet) -> Self {
+    pub fn from_set(set: &EpochSet) -> Self {
         let rules = set.rules;
         match rules.mode() {
             _ if !set.quorum.is_majority() => Self::Contract,

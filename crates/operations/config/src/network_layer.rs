@@ -11,11 +11,9 @@ use crate::{
     ConfigProblems, NetworkFile, NetworkSettings, NodeConfig,
     chain::ExecutorKind,
     checker::whole_millis,
-    layers::{Origin, Variable},
+    origin::{NETWORK_LAYER, Origin, Variable},
 };
 
-/// The name of this layer in figment's metadata.
-pub(super) const LAYER: &str = "network file";
 const NAMESPACE: &str = "celestia.namespace";
 
 /// Adds the values of the network file that `layers` names, if any. `file` is `node.toml`.
@@ -50,7 +48,7 @@ pub(super) fn apply(mut layers: Figment, file: &Path) -> Result<Figment, ConfigP
                 path.display()
             ));
         } else if let Ok(value) = figment::value::Value::serialize(value) {
-            let metadata = Metadata::named(LAYER);
+            let metadata = Metadata::named(NETWORK_LAYER);
             layers = layers.merge(Variable { metadata, key: key.to_owned(), value });
         }
     }

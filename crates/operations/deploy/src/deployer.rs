@@ -43,11 +43,11 @@ impl<'a> Deployer<'a> {
         steps: &[Step],
         announce: impl Fn(u64, &Step),
     ) -> Result<Vec<Included>> {
-        let mut done = Vec::new();
+        let (mut done, count) = (Vec::new(), first + steps.len() as u64);
         for (nonce, step) in (first..).zip(steps) {
             announce(nonce, step);
             done.push(Box::pin(self.complete(nonce, step)).await.wrap_err_with(|| {
-                format!("stopped at transaction {} ({})", nonce + 1, step.title)
+                format!("stopped at transaction {} of {count} ({})", nonce + 1, step.title)
             })?);
         }
         Ok(done)

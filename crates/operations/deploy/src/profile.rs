@@ -58,17 +58,25 @@ impl Profile {
         Ok(given.to_vec())
     }
 
-    /// Deploys the contracts, or resumes an interrupted deployment.
+    /// Deploys the contracts, or resumes an interrupted deployment. Without a `stake_token`, the
+    /// deployment creates one.
     pub async fn deploy(
         self,
         l1_rpc: &Url,
         owner: &PrivateKeySigner,
         plan: &DeployPlan,
         members: &[Address],
+        stake_token: Option<Address>,
     ) -> Result<()> {
+        ensure!(
+            stake_token.is_none() || self == Self::Production,
+            "the contracts of a development L1 have their own test token; omit --stake-token"
+        );
         match self {
             Self::Development => development::deploy(l1_rpc, owner, plan, None).await.map(drop),
-            Self::Production => running_chain::deploy(l1_rpc, owner, plan, members).await,
+            Self::Production => {
+                running_chain::deploy(l1_rpc, owner, plan, members, stake_token).await
+            }
         }
     }
 
@@ -147,9 +155,9 @@ mod tests {
         for profile in [Profile::Production, Profile::Production, Profile::Development] {
             let owner = PrivateKeySigner::random();
             set("anvil_setBalance", owner.address(), wei(10)).await;
-            profile.deploy(&url, &owner, &plan, &members).await.unwrap();
+            profile.deploy(&url, &owner, &plan, &members, None).await.unwrap();
             let sent = l1.get_transaction_count(owner.address()).await.unwrap();
-            profile.deploy(&url, &owner, &plan, &members).await.unwrap();
+            profile.deploy(&url, &owner, &plan, &members, None).await.unwrap();
             assert_eq!(l1.get_transaction_count(owner.address()).await.unwrap(), sent);
 
             let (consensus, coordinator) = profile.addresses(owner.address());
@@ -158,9 +166,24 @@ mod tests {
             let config = consensus.config().call().await.unwrap();
             assert_eq!(u64::from(config.haltTimeout), profile.halt_timeout().as_secs());
         }
+        let [first, second] = [(); 2].map(|()| PrivateKeySigner::random());
+        let deploy = async |owner: &PrivateKeySigner, token| {
+            set("anvil_setBalance", owner.address(), wei(10)).await;
+            Profile::Production.deploy(&url, owner, &plan, &members, token).await
+        };
+        deploy(&first, None).await.unwrap();
+        let token = first.address().create(0);
+        let no_token = deploy(&second, Some(members[0])).await.unwrap_err();
+        assert!(no_token.to_string().contains("18 decimals"), "{no_token}");
+        deploy(&second, Some(token)).await.unwrap();
+        let consensus = AndeConsensus::new(Profile::Production.addresses(second.address()).0, &l1);
+        assert_eq!(consensus.stakeToken().call().await.unwrap(), token);
+        assert!(deploy(&second, None).await.is_err(), "a second run changed the token");
+
         let used = PrivateKeySigner::random();
         set("anvil_setNonce", used.address(), alloy::primitives::U256::from(3)).await;
-        let used = Profile::Production.deploy(&url, &used, &plan, &members).await.unwrap_err();
+        let used =
+            Profile::Production.deploy(&url, &used, &plan, &members, None).await.unwrap_err();
         assert!(used.to_string().contains("unused owner key"), "{used}");
     }
 }

@@ -7,7 +7,7 @@ use alloy::{
 };
 use ande_client::amount::wei;
 use ande_contracts::{AndeConsensus, AndeToken};
-use eyre::Result;
+use eyre::{Result, ensure};
 use url::Url;
 
 use crate::{
@@ -40,19 +40,38 @@ pub(crate) async fn deploy(
     owner: &PrivateKeySigner,
     plan: &DeployPlan,
     members: &[Address],
+    stake_token: Option<Address>,
 ) -> Result<()> {
     let (l1, account) = (L1::connect(l1_rpc).await?, owner.address());
     l1.require_deterministic_deployer().await?;
     let mut deployer = Deployer::new(&l1, owner);
     let (timelock, (consensus, coordinator)) = (account.create(1), addresses(account));
-    let (name, symbol) = ("Stake Token".to_owned(), "STAKE".to_owned());
-    let token = Token::New { name, symbol, grants: vec![(account, wei(SUPPLY))] };
+    let (token, mut steps) = match stake_token {
+        Some(token) => {
+            let decimals = AndeToken::new(token, &l1.provider).decimals().call().await;
+            ensure!(
+                decimals.is_ok_and(|it| it == 18),
+                "--stake-token must be an ERC-20 token with 18 decimals"
+            );
+            // This step uses the nonce of a new token, so that the other addresses stay the same.
+            (Token::Existing(token), vec![Step::send_ether(account, U256::ZERO)])
+        }
+        None => {
+            let (name, symbol) = ("Stake Token".to_owned(), "STAKE".to_owned());
+            (Token::New { name, symbol, grants: vec![(account, wei(SUPPLY))] }, Vec::new())
+        }
+    };
+    let token_address = stake_token.unwrap_or(account.create(0));
     let roles = (TIMELOCK_DELAY, vec![account], vec![Address::ZERO]);
-    let mut steps =
-        token_timelock_consensus(&token, roles, [account.create(0), timelock, consensus])?;
+    steps.extend(token_timelock_consensus(&token, roles, [token_address, timelock, consensus])?);
     deployer.resume(&steps).await?;
 
-    let config = plan.config(AndeConsensus::new(consensus, &l1.provider).config().call().await?);
+    let contract = AndeConsensus::new(consensus, &l1.provider);
+    ensure!(
+        contract.stakeToken().call().await? == token_address,
+        "an earlier run deployed {consensus} with another stake token; choose an unused owner key"
+    );
+    let config = plan.config(contract.config().call().await?);
     let coordinator = plan.coordinator(coordinator, consensus);
     steps.extend(configure_and_bind((timelock, consensus), &config, coordinator)?);
     steps.push(end_set_up((timelock, consensus), account, members));

@@ -66,7 +66,7 @@ impl Backend {
     ///
     /// # Errors
     /// [`EndpointError`]: why requests cannot be sent there.
-    pub fn of(
+    pub fn from_endpoint(
         name: impl Into<String>,
         endpoint: &str,
         ws: Option<&str>,
@@ -163,17 +163,18 @@ mod tests {
             ("http://8.8.8.8:1", "8.8.8.8:1", None),
             ("http://[2606:4700::1111]:8545", "[2606:4700::1111]:8545", None),
         ] {
-            let backend = Backend::of("a", endpoint, None, Trust::Stranger).unwrap();
+            let backend = Backend::from_endpoint("a", endpoint, None, Trust::Stranger).unwrap();
             assert_eq!((backend.rpc.as_str(), backend.tls_host.as_deref()), (rpc, tls));
             assert_eq!(backend.ws, backend.rpc);
         }
         let ws = Some("ws://node-1:8546");
-        let both = Backend::of("a", "http://node-1:8545", ws, Trust::Operator).unwrap();
+        let both = Backend::from_endpoint("a", "http://node-1:8545", ws, Trust::Operator).unwrap();
         assert_eq!((both.rpc.as_str(), both.ws.as_str()), ("node-1:8545", "node-1:8546"));
         assert!(both.has_host_name());
-        let ip = Backend::of("a", "http://[::1]:8545", None, Trust::Operator).unwrap();
+        let ip = Backend::from_endpoint("a", "http://[::1]:8545", None, Trust::Operator).unwrap();
         assert!(!ip.has_host_name());
-        let local = Backend::of("a", "http://localhost:8545", None, Trust::Operator).unwrap();
+        let local =
+            Backend::from_endpoint("a", "http://localhost:8545", None, Trust::Operator).unwrap();
         assert_eq!(local.rpc, "127.0.0.1:8545");
     }
 
@@ -208,11 +209,15 @@ mod tests {
             ("http://[fd00::1]:80", Private),
             ("http://localhost:8404", Private),
         ] {
-            assert_eq!(Backend::of("a", endpoint, None, Trust::Stranger), Err(why), "{endpoint:?}");
+            assert_eq!(
+                Backend::from_endpoint("a", endpoint, None, Trust::Stranger),
+                Err(why),
+                "{endpoint:?}"
+            );
         }
         let long = format!("http://{}:80", "a".repeat(300));
-        assert_eq!(Backend::of("a", &long, None, Trust::Stranger), Err(Host));
+        assert_eq!(Backend::from_endpoint("a", &long, None, Trust::Stranger), Err(Host));
         let ws = Some("wss://node:1");
-        assert_eq!(Backend::of("a", "http://node:1", ws, Trust::Operator), Err(Mixed));
+        assert_eq!(Backend::from_endpoint("a", "http://node:1", ws, Trust::Operator), Err(Mixed));
     }
 }

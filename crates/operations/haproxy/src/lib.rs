@@ -9,7 +9,7 @@
 //!
 //! Validators register their own endpoints, so an endpoint is untrusted input.
 //!
-//! [`Backend::of`] accepts only a host and a port. For [`Trust::Stranger`] it also rejects
+//! [`Backend::from_endpoint`] accepts only a host and a port. For [`Trust::Stranger`] it also rejects
 //! `localhost` and IP addresses that are not public, as a defense against
 //! server-side request forgery.
 //!

@@ -79,7 +79,7 @@ impl Checks {
             return Ok(());
         }
         let checked = async {
-            Backend::of("own", endpoint, None, Trust::Operator).wrap_err_with(|| {
+            Backend::from_endpoint("own", endpoint, None, Trust::Operator).wrap_err_with(|| {
                 format!("cannot use the endpoint {endpoint}; register http(s)://host:port")
             })?;
             let own = owner.validator().await?;

@@ -155,7 +155,7 @@ pub(crate) async fn write(
     .bind(columns.start)
     .bind(columns.end)
     .bind(columns.state)
-    .bind(key.at(TABLE).seal(Record::of(row).bytes()))
+    .bind(key.at(TABLE).seal(Record::from_row(row).bytes()))
     .bind(key.at(TABLE).seal(row.data.to_vec()))
     .execute(tx)
     .await
@@ -198,7 +198,7 @@ struct Record {
 }
 
 impl Record {
-    fn of(row: &BatchRow) -> Self {
+    fn from_row(row: &BatchRow) -> Self {
         Self {
             header: row.header,
             da: row.da,

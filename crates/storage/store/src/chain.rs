@@ -107,9 +107,9 @@ impl Store {
             let last = tip.read_commit(&inner.readers).await?;
             // A block that did get in was never indexed by the failed call.
             if let Some(last) = &last {
-                inner.index.add(IndexedBlock::of(&last.block, tip.hash)).await?;
+                inner.index.add(IndexedBlock::from_block(&last.block, tip.hash)).await?;
             }
-            *inner.recent.write() = Recent::of(last);
+            *inner.recent.write() = Recent::from_tip(last);
             let settled = *inner.settled.lock().await;
             self.publish_heads(tip.height, settled);
         }
@@ -133,7 +133,7 @@ impl Store {
         tip.doubtful = true;
         self.write_commit(&commit, hash).await?;
         *tip = Tip { height, hash, doubtful: false };
-        inner.index.add(IndexedBlock::of(&commit.block, hash)).await?;
+        inner.index.add(IndexedBlock::from_block(&commit.block, hash)).await?;
         let bytes = commit.block.canonical_length();
         inner.recent.write().push(commit, bytes);
         let settled = *inner.settled.lock().await;

@@ -33,7 +33,7 @@ pub(crate) struct IndexedBlock {
 }
 
 impl IndexedBlock {
-    pub(crate) fn of(block: &Block, hash: B256) -> Self {
+    pub(crate) fn from_block(block: &Block, hash: B256) -> Self {
         Self { height: block.height(), hash, transactions: block.transactions.clone() }
     }
 

@@ -32,7 +32,7 @@ impl Store {
         };
         let blocks: Vec<_> = commits
             .iter()
-            .map(|commit| IndexedBlock::of(&commit.block, commit.certificate.block_hash))
+            .map(|commit| IndexedBlock::from_block(&commit.block, commit.certificate.block_hash))
             .collect();
         // First, because the blocks say what there is to forget.
         let inner = Arc::clone(&self.inner);

@@ -18,7 +18,7 @@ pub(crate) struct Recent {
 
 impl Recent {
     /// The tip alone, if there is one.
-    pub(crate) fn of(tip: Option<Commit>) -> Self {
+    pub(crate) fn from_tip(tip: Option<Commit>) -> Self {
         let mut recent = Self::default();
         if let Some(tip) = tip {
             // Its size is not worth encoding it: one block more or less.
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn ranges_are_those_of_the_database_or_none() {
-        let mut recent = Recent::of(None);
+        let mut recent = Recent::from_tip(None);
         assert!(recent.tip().is_none() && recent.range(&(Height(0)..=Height(9)), 9).is_none());
         (5..=8).for_each(|height| recent.push(commit(height), 100));
         let range =

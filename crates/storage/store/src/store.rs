@@ -108,7 +108,7 @@ impl Store {
         prepare(&writer, dir, &database, &identity).await?;
         let readers = sql::open_readers(&database).await?;
         let tip = Tip::load(&readers, &identity).await?;
-        let recent = Recent::of(tip.read_commit(&readers).await?);
+        let recent = Recent::from_tip(tip.read_commit(&readers).await?);
         let settled = meta::load_settled(&readers).await?;
         let eras = meta::load_eras(&readers).await?;
         let contract_start = meta::load_contract(&readers).await?;
@@ -315,7 +315,7 @@ async fn bring_up(readers: &SqlitePool, kv: Arc<dyn KvStore>, tip: &Tip) -> Resu
         next = last.block.height().next();
         let blocks: Vec<_> = commits
             .iter()
-            .map(|commit| IndexedBlock::of(&commit.block, commit.certificate.block_hash))
+            .map(|commit| IndexedBlock::from_block(&commit.block, commit.certificate.block_hash))
             .collect();
         blocking(&kv, move |kv| index::write_blocks(kv, &blocks)).await?;
     }

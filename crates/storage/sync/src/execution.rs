@@ -180,7 +180,7 @@ pub async fn open(
         Genesis::Evm(genesis, kept) => (*genesis, kept),
     };
     let forks = Forks::open(&genesis, &state, config, store).await?;
-    let imported = GenesisStateFile::of(config, &genesis);
+    let imported = GenesisStateFile::locate(config, &genesis);
     let settings = EvmConfig { genesis, dir: state_dir(&config.data_dir), state };
     // Opening loads an imported state or migrates an older database, which may take a while.
     let evm = tokio::task::spawn_blocking(move || open_evm(settings, imported, senders))

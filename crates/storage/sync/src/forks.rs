@@ -185,7 +185,7 @@ fn warn_unread(error: &L1Error) {
 }
 
 fn changed(fork: &str, before: Option<&ForkSchedule>, now: &ForkSchedule, head: u64) -> SyncError {
-    if let Some(list) = ChangeList::of(fork) {
+    if let Some(list) = ChangeList::from_name(fork) {
         let time = now.time_of(fork).or_else(|| before?.time_of(fork)).unwrap_or_default();
         let change = format!("config.{} has changed at the time {}", list.key(), date(time));
         return SyncError::ForkChanged { change, head: date(head) };
@@ -220,7 +220,7 @@ fn check_resets(
 ) -> Result<(), SyncError> {
     for (name, time) in genesis.forks().iter() {
         let keys = genesis.fees().reset_keys(time);
-        if ChangeList::of(name) == Some(ChangeList::Fees)
+        if ChangeList::from_name(name) == Some(ChangeList::Fees)
             && !keys.is_empty()
             && time > tip.header.timestamp_ms / 1_000
             && before.is_some_and(|before| before.time_of(name).is_none())

@@ -41,7 +41,7 @@ pub async fn rebuild_state(config: &NodeConfig) -> Result<Height, SyncError> {
     }
     // Keep the old state in place if the new one cannot be built.
     if let Genesis::Evm(genesis, _) = &genesis
-        && let Some(file) = GenesisStateFile::of(config, genesis)
+        && let Some(file) = GenesisStateFile::locate(config, genesis)
     {
         file.verify()?;
     }

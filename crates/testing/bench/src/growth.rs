@@ -13,7 +13,7 @@ pub(crate) struct Growth(f64);
 
 impl Growth {
     /// None with less than three samples.
-    pub(crate) fn of(samples: &[u64]) -> Option<Self> {
+    pub(crate) fn from_samples(samples: &[u64]) -> Option<Self> {
         let third = Some(samples.len() / 3).filter(|third| *third > 0)?;
         let mut sums = samples.rchunks(third).map(|third| third.iter().sum::<u64>() as f64);
         let (last, middle) = (sums.next()?, sums.next()?);
@@ -34,10 +34,10 @@ mod tests {
 
     #[test]
     fn only_growth_after_the_first_third_counts() {
-        assert_eq!(Growth::of(&[1, 2]), None);
-        assert_eq!(Growth::of(&[10, 100, 100]), Some(Growth(0.0)));
-        assert_eq!(Growth::of(&[10, 50, 100, 100, 150, 150]), Some(Growth(50.0)));
+        assert_eq!(Growth::from_samples(&[1, 2]), None);
+        assert_eq!(Growth::from_samples(&[10, 100, 100]), Some(Growth(0.0)));
+        assert_eq!(Growth::from_samples(&[10, 50, 100, 100, 150, 150]), Some(Growth(50.0)));
         // What does not divide by three belongs to the start.
-        assert_eq!(Growth::of(&[1, 10, 100, 100]), Some(Growth(0.0)));
+        assert_eq!(Growth::from_samples(&[1, 10, 100, 100]), Some(Growth(0.0)));
     }
 }

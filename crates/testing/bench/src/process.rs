@@ -46,7 +46,7 @@ impl Usage {
     ///
     /// # Errors
     /// When there is no such process.
-    pub(crate) fn of(pid: u32) -> Result<Self> {
+    pub(crate) fn read(pid: u32) -> Result<Self> {
         let (_, cpu) = parse_stat(&fs::read_to_string(format!("/proc/{pid}/stat"))?)?;
         let mut stages = Stages::new();
         for task in fs::read_dir(format!("/proc/{pid}/task"))? {
@@ -72,7 +72,7 @@ impl Usage {
     /// When one is gone.
     pub(crate) fn of_all(pids: &[u32]) -> Result<Self> {
         pids.iter().try_fold(Self::default(), |mut sum, pid| {
-            let one = Self::of(*pid)?;
+            let one = Self::read(*pid)?;
             sum.cpu += one.cpu;
             sum.memory += one.memory;
             for (stage, cpu) in one.stages {
@@ -154,7 +154,7 @@ mod tests {
         let pid = std::process::id();
         let usage = Usage::of_all(&[pid]).unwrap();
         assert!(usage.memory > 100_000);
-        assert!(Usage::of(u32::MAX).is_err());
+        assert!(Usage::read(u32::MAX).is_err());
         assert!(load_average().unwrap() >= 0.0);
     }
 

@@ -53,7 +53,7 @@ pub(crate) struct Soak {
 
 impl Soak {
     fn growth(&self, figure: impl Fn(&Sample) -> u64) -> Option<Growth> {
-        Growth::of(&self.samples.iter().map(figure).collect::<Vec<_>>())
+        Growth::from_samples(&self.samples.iter().map(figure).collect::<Vec<_>>())
     }
 }
 
@@ -173,7 +173,7 @@ async fn soak(
 mod tests {
     use super::*;
 
-    fn of(memory: &[u64]) -> Soak {
+    fn from_samples(memory: &[u64]) -> Soak {
         let sample = |memory_mib: &u64| Sample {
             seconds: 0,
             transactions: 0,

@@ -19,11 +19,11 @@ pub(crate) struct StepTimes {
 impl StepTimes {
     /// Of all blocks so far.
     pub(crate) async fn read(ops_urls: &[String]) -> Result<Self> {
-        Self::of(&metrics_pages(ops_urls).await?)
+        Self::from_pages(&metrics_pages(ops_urls).await?)
     }
 
     /// From the metrics of each node.
-    fn of(pages: &[String]) -> Result<Self> {
+    fn from_pages(pages: &[String]) -> Result<Self> {
         let mut times = Self::default();
         let doers = [1, pages.len().saturating_sub(1).max(1), pages.len()];
         for page in pages {
@@ -82,7 +82,7 @@ mod tests {
             metrics.block_validate.observe(seconds(8));
             metrics.block_validate_parallel.observe(seconds(2));
             metrics.block_commit.observe(seconds(3));
-            StepTimes::of(&vec![metrics.render(""); 3]).unwrap()
+            StepTimes::from_pages(&vec![metrics.render(""); 3]).unwrap()
         };
         let earlier = three_nodes();
         let times = three_nodes().since(earlier);

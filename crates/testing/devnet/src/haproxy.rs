@@ -82,12 +82,14 @@ mod tests {
     fn haproxy_accepts_addresses_without_a_warning() {
         let local = |number: u16| {
             let endpoint = format!("http://127.0.0.1:{}", 8545 + number);
-            Backend::of(format!("node-{number}"), &endpoint, None, Trust::Operator).unwrap()
+            Backend::from_endpoint(format!("node-{number}"), &endpoint, None, Trust::Operator)
+                .unwrap()
         };
         let mut balancer = of((1..=32).map(local).collect());
-        balancer
-            .nodes
-            .push(Backend::of("six", "http://[2606:4700::1111]:1", None, Trust::Stranger).unwrap());
+        balancer.nodes.push(
+            Backend::from_endpoint("six", "http://[2606:4700::1111]:1", None, Trust::Stranger)
+                .unwrap(),
+        );
         balancer.followers.push(local(99));
         let said = said(&balancer);
         assert!(!said.contains("WARNING"), "{said}");
@@ -115,7 +117,8 @@ mod tests {
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
         let part = |name| fs::read_to_string(dir.path().join(name)).unwrap();
         fs::write(&pem, part("cert") + &part("key")).unwrap();
-        let remote = Backend::of("0xAb", "https://rpc.invalid", None, Trust::Stranger).unwrap();
+        let remote =
+            Backend::from_endpoint("0xAb", "https://rpc.invalid", None, Trust::Stranger).unwrap();
         let mut balancer = of(vec![remote]);
         let bind = "127.0.0.1:8443".parse().unwrap();
         let certs = pem.to_str().unwrap().to_owned();

@@ -42,7 +42,7 @@ impl BridgeContracts {
     ///
     /// # Errors
     /// The chain's files cannot be read.
-    pub fn of(dir: &Path) -> Result<Option<Self>> {
+    pub fn load(dir: &Path) -> Result<Option<Self>> {
         if !has_gate(dir)? {
             return Ok(None);
         }

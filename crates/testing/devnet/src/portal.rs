@@ -63,7 +63,8 @@ impl Site<'_> {
     pub(crate) fn export(&self, network: &Path) -> Result<()> {
         let source = installed().wrap_err_with(|| format!("the portal is {PORTAL_MISSING}"))?;
         let Self { name, l1_rpc, consensus, coordinator } = *self;
-        let contracts = Addresses { consensus, coordinator, bridge: BridgeContracts::of(network)? };
+        let contracts =
+            Addresses { consensus, coordinator, bridge: BridgeContracts::load(network)? };
         let target = network.join(PORTAL_DIR);
         replace_files(&source, &target)
             .wrap_err_with(|| format!("cannot copy the portal to {}", target.display()))?;

@@ -23,7 +23,10 @@ pub(crate) fn run(input: &[u8]) -> bool {
     let check_block = |block: &Block| {
         let payload = Payload::of_block(block);
         let _ = (block.check(), payload.checked_header(), payload.forced_outcomes());
-        let _ = (ande_batch_codec::check_transactions(block), ande_batch_codec::Outline::of(block));
+        let _ = (
+            ande_batch_codec::check_transactions(block),
+            ande_batch_codec::Outline::from_block(block),
+        );
     };
     let accepted = [
         canonical::<Header>(input).map(|header| _ = header.hash()),

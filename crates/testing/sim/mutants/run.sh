@@ -6,7 +6,7 @@
 #   SEEDS  the number of seeds after which a fault counts as missed (default 10000)
 #   SIM    the command that builds and runs the simulator (default: cargo xtask sim)
 set -euo pipefail
-cd "$(dirname "$0")/../../.."
+cd "$(dirname "$0")/../../../.."
 directory=crates/testing/sim/mutants
 seeds=${SEEDS:-10000}
 if [ $# -eq 0 ]; then

@@ -9,7 +9,7 @@ pub(crate) struct Group(pub(crate) u16);
 impl Group {
     pub(crate) const ALL: Self = Self(u16::MAX);
 
-    pub(crate) const fn of(index: usize) -> Self {
+    pub(crate) const fn from_index(index: usize) -> Self {
         Self(1 << index)
     }
 

@@ -125,7 +125,11 @@ impl State {
         match order {
             CtrlMsg::Publish(channel, data) => {
                 self.published.push((channel, data.clone()));
-                self.spread(world, node, &Gossip::new(node, channel, data, Group::of(node)));
+                self.spread(
+                    world,
+                    node,
+                    &Gossip::new(node, channel, data, Group::from_index(node)),
+                );
             }
             CtrlMsg::Broadcast(_, status) => {
                 for to in 0..world.nodes.len() {

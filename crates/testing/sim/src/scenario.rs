@@ -50,7 +50,7 @@ pub struct Scenario {
 
 impl Scenario {
     /// Draws the scenario of a seed.
-    pub fn of(seed: u64) -> Self {
+    pub fn from_seed(seed: u64) -> Self {
         let random = &mut Random(seed);
         let size = random.pick(&SIZES);
         // A majority quorum tolerates no Byzantine key.
@@ -106,7 +106,7 @@ impl Scenario {
             twin: Some(0),
             remote: Group::default(),
             quorum: QuorumFraction::TWO_THIRDS,
-            ..Self::of(seed)
+            ..Self::from_seed(seed)
         };
         scenario.with(vec![Fault { id: 0, at: 0, duration: FORK_MS, nodes, kind }])
     }
@@ -187,12 +187,12 @@ impl Scenario {
     fn draw_fault(&self, random: &mut Random) -> Fault {
         let count = self.keys.len();
         let all = Group::from_iter(0..count);
-        let one = Group::of(random.index(count));
+        let one = Group::from_index(random.index(count));
         let some = Group(random.within(1..all.0.into()) as u16);
         let any = random.pick(&[one, one, some, some, all]);
         let users = Vec::from_iter((0..count).filter(|node| self.remote.has(self.keys[*node])));
         // A node of a remote signer, or else any node.
-        let holder = if users.is_empty() { one } else { Group::of(random.pick(&users)) };
+        let holder = if users.is_empty() { one } else { Group::from_index(random.pick(&users)) };
         let (nodes, kind) = match random.within(0..28) {
             0..2 => (any, Kind::Delay(random.within(200..3_000))),
             2..6 => (any, Kind::Reorder(random.within(200..3_000))),

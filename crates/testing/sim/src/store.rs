@@ -31,7 +31,9 @@ pub(crate) struct Store {
 
 impl Store {
     pub(crate) fn parent(&self) -> Parent {
-        self.commits.last().map_or(Parent::genesis(GENESIS), |last| Parent::of(&last.block.header))
+        self.commits
+            .last()
+            .map_or(Parent::genesis(GENESIS), |last| Parent::from_header(&last.block.header))
     }
 
     pub(crate) fn next(&self) -> Height {

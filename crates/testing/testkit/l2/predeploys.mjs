@@ -10,7 +10,7 @@ import * as aa from 'viem/account-abstraction';
 import {generatePrivateKey, privateKeyToAccount} from 'viem/accounts';
 import {optimism} from 'viem/chains';
 
-const require = createRequire(new URL('../../../tools/predeploy-contracts/', import.meta.url));
+const require = createRequire(new URL('../../../../tools/predeploy-contracts/', import.meta.url));
 const safeDeployments = require('@safe-global/safe-deployments');
 
 const WETH = '0x4200000000000000000000000000000000000006';

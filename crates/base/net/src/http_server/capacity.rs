@@ -69,7 +69,7 @@ impl Capacity {
 
     /// With a response budget of 1 MiB and metrics of its own.
     #[cfg(test)]
-    pub(crate) fn of(limits: Limits) -> Arc<Self> {
+    pub(crate) fn shared(limits: Limits) -> Arc<Self> {
         let shed = ande_util::telemetry::Metrics::new().rpc_shed.clone();
         Self::new(limits, AnswerBudget::new(1 << 20), Gauge::default(), shed)
     }

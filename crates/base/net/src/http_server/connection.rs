@@ -203,7 +203,7 @@ mod tests {
     /// A client and its connection, between which so many bytes fit.
     fn connect(buffer: usize) -> (DuplexStream, Connection<DuplexStream>) {
         let (client, server) = tokio::io::duplex(buffer);
-        let link = Link::new(Capacity::of(Limits::default()), None);
+        let link = Link::new(Capacity::shared(Limits::default()), None);
         (client, Connection::new(server, link, CancellationToken::new()))
     }
 

@@ -102,7 +102,7 @@ pub(crate) mod tests {
 
     /// A budget of four bodies.
     pub(crate) fn capacity() -> Arc<Capacity> {
-        Capacity::of(Limits { body_bytes: BODY, request_bytes: 0, ..Limits::default() })
+        Capacity::shared(Limits { body_bytes: BODY, request_bytes: 0, ..Limits::default() })
     }
 
     /// A new connection from 192.0.2.`host`.

@@ -96,7 +96,7 @@ mod tests {
     fn capacity(connections: usize, connections_per_address: usize) -> Arc<Capacity> {
         let trusted_proxies = vec!["10.0.0.0/8".parse().unwrap()];
         let limits = Limits::default();
-        Capacity::of(Limits { connections, connections_per_address, trusted_proxies, ..limits })
+        Capacity::shared(Limits { connections, connections_per_address, trusted_proxies, ..limits })
     }
 
     fn connect(capacity: &Arc<Capacity>, address: &str) -> (Slot, CancellationToken) {

@@ -28,7 +28,7 @@ impl MemberWeights {
 
     /// The weight of the members that have registered this endpoint.
     #[must_use]
-    pub fn of(&self, target: &PeerTarget) -> u64 {
+    pub fn weight(&self, target: &PeerTarget) -> u64 {
         self.weights.get(target).copied().unwrap_or(0)
     }
 

@@ -7,8 +7,9 @@ use std::{collections::HashMap, io, mem, net::SocketAddr, sync::Arc, time::Durat
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-/// After this long the last answer is used. A node at a wrong address cannot prove to be the one that is meant.
-const PATIENCE: Duration = Duration::from_millis(250);
+/// Time after which a lookup falls back to the cached addresses. A stale address is harmless, because
+/// every peer proves its identity.
+const LOOKUP_TIMEOUT: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Default)]
 struct Lookup {
@@ -51,8 +52,9 @@ impl Resolver {
                 });
             });
         }
-        let patience = if seen.borrow().addresses.is_empty() { Duration::MAX } else { PATIENCE };
-        drop(tokio::time::timeout(patience, seen.wait_for(|lookup| !lookup.is_running)).await);
+        let timeout =
+            if seen.borrow().addresses.is_empty() { Duration::MAX } else { LOOKUP_TIMEOUT };
+        drop(tokio::time::timeout(timeout, seen.wait_for(|lookup| !lookup.is_running)).await);
         let Lookup { addresses, failure, .. } = &*seen.borrow();
         if addresses.is_empty() { Err(failure.clone()) } else { Ok(addresses.clone()) }
     }

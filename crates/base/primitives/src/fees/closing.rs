@@ -30,7 +30,7 @@ impl ClosingSpace {
 
     /// Returns the space of a closing call with or without a report.
     #[must_use]
-    pub const fn of(settlement: Option<&Settlement>) -> Self {
+    pub const fn from_settlement(settlement: Option<&Settlement>) -> Self {
         if settlement.is_some() { Self::WITH_REPORT } else { Self::PLAIN }
     }
 }

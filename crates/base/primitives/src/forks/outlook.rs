@@ -215,7 +215,7 @@ impl Set<'_> {
             !(self.is_quorum)(rest)
         })?;
         let upgrade = self.scheduled(fork, time);
-        let reason = match (ChangeList::of(fork), own.time_of(fork) == Some(time)) {
+        let reason = match (ChangeList::from_name(fork), own.time_of(fork) == Some(time)) {
             (Some(list), _) => format!(
                 "{upgrade}, and the others lack that entry of config.{} or have another one. Give \
                  all nodes the same list in their genesis files, and a binary that supports it",

@@ -46,7 +46,7 @@ impl ChangeList {
 
     /// Returns the list that a name in a schedule belongs to, or `None` for a fork.
     #[must_use]
-    pub fn of(name: &str) -> Option<Self> {
+    pub fn from_name(name: &str) -> Option<Self> {
         [Self::Fees, Self::GasLimits].into_iter().find(|list| name.starts_with(list.prefix()))
     }
 }
@@ -84,7 +84,7 @@ impl ForkSchedule {
 
     /// Returns the names and times of Ethereum's forks, without the entries of any [`ChangeList`].
     pub fn forks(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.iter().filter(|(name, _)| ChangeList::of(name).is_none())
+        self.iter().filter(|(name, _)| ChangeList::from_name(name).is_none())
     }
 
     /// When a fork begins, if it does.
@@ -160,7 +160,7 @@ impl TryFrom<BTreeMap<String, u64>> for ForkSchedule {
 }
 
 fn is_known(name: &str) -> bool {
-    is_fork(name) || ChangeList::of(name).is_some()
+    is_fork(name) || ChangeList::from_name(name).is_some()
 }
 
 fn is_fork(name: &str) -> bool {

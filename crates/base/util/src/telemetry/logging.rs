@@ -56,7 +56,8 @@ impl Default for LogConfig {
 /// A malformed filter, or a subscriber that is already installed.
 pub fn init_tracing(config: &LogConfig) -> Result<(), TelemetryError> {
     let filter = parse_filter(&config.filter)?;
-    let registry = tracing_subscriber::registry().with(filter).with(Repeats::of(config.repetitive));
+    let registry =
+        tracing_subscriber::registry().with(filter).with(Repeats::new(config.repetitive));
     let installed = match config.format {
         LogFormat::Text => {
             let colour = std::io::stderr().is_terminal();

@@ -28,7 +28,7 @@ pub(crate) struct Repeats {
 
 impl Repeats {
     /// Of all targets that begin with one of these.
-    pub(crate) fn of(targets: &'static [&'static str]) -> Self {
+    pub(crate) fn new(targets: &'static [&'static str]) -> Self {
         Self { targets, shown: Mutex::default() }
     }
 
@@ -115,7 +115,7 @@ mod tests {
     fn a_line_of_a_watched_target_is_shown_once() {
         let log = Log::default();
         let subscriber = tracing_subscriber::registry()
-            .with(Repeats::of(&["noisy"]))
+            .with(Repeats::new(&["noisy"]))
             .with(tracing_subscriber::fmt::layer().with_writer(log.clone()));
         tracing::subscriber::with_default(subscriber, || {
             for _ in 0..3 {
@@ -135,7 +135,7 @@ mod tests {
 
     #[test]
     fn a_line_comes_back_and_what_is_not_remembered_is_shown() {
-        let repeats = Repeats::of(&[]);
+        let repeats = Repeats::new(&[]);
         let start = Instant::now();
         assert!(repeats.is_new(1, start));
         assert!(!repeats.is_new(1, start + SILENCE / 2));

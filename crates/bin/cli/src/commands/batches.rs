@@ -45,7 +45,7 @@ impl BatchesArgs {
         let accepted_by = |coordinators: Vec<Address>| {
             let filter =
                 Filter::new().address(coordinators).event_signature(BatchAccepted::SIGNATURE_HASH);
-            self.newest.search().find(&deployment, filter, |log| Batch::of(log).map(Some))
+            self.newest.search().find(&deployment, filter, |log| Batch::from_log(log).map(Some))
         };
         let mut batches = accepted_by(vec![coordinator]).await?;
         // Earlier batches may belong to a coordinator that was replaced.
@@ -79,7 +79,7 @@ impl BatchesArgs {
 }
 
 impl Batch {
-    fn of(log: &Log) -> Result<Self> {
+    fn from_log(log: &Log) -> Result<Self> {
         let event = log.log_decode::<BatchAccepted>()?.inner.data;
         Ok(Self {
             index: event.batchIndex,

@@ -73,7 +73,7 @@ impl EvidenceArgs {
             ValidatorJailed::SIGNATURE_HASH,
         ]);
         let wanted = |log: &Log| {
-            let one = Punishment::of(log)?;
+            let one = Punishment::from_log(log)?;
             Ok(self.validator.is_none_or(|id| id == one.validator).then_some(one))
         };
         let found = self.newest.search().find(&deployment, filter, wanted).await?;
@@ -98,7 +98,7 @@ impl EvidenceArgs {
 }
 
 impl Punishment {
-    fn of(log: &Log) -> Result<Self> {
+    fn from_log(log: &Log) -> Result<Self> {
         let (validator, what) = match log.topic0() {
             Some(topic) if *topic == ValidatorSlashed::SIGNATURE_HASH => {
                 let event = log.log_decode::<ValidatorSlashed>()?.inner.data;

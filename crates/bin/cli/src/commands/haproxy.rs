@@ -133,8 +133,8 @@ impl HaproxyCommand {
             replace(file, &config)?;
         }
         let rendered = Rendered {
-            nodes: nodes.into_iter().map(Server::of).collect(),
-            followers: render.followers.into_iter().map(Server::of).collect(),
+            nodes: nodes.into_iter().map(Server::from_backend).collect(),
+            followers: render.followers.into_iter().map(Server::from_backend).collect(),
             skipped,
             file: render.out,
             config,
@@ -163,7 +163,7 @@ impl Render {
 }
 
 impl Server {
-    fn of(node: Backend) -> Self {
+    fn from_backend(node: Backend) -> Self {
         Self { name: node.name, rpc: node.rpc, ws: node.ws, tls: node.tls_host.is_some() }
     }
 }
@@ -171,15 +171,20 @@ impl Server {
 fn parse_node(text: &str) -> Result<Backend> {
     let (name, urls) = text.split_once('=').ok_or_else(|| eyre!("expected NAME=URL"))?;
     let (rpc, ws) = urls.split_once(',').map_or((urls, None), |(rpc, ws)| (rpc, Some(ws)));
-    let backend = Backend::of(name, rpc, ws, Trust::Operator);
+    let backend = Backend::from_endpoint(name, rpc, ws, Trust::Operator);
     backend.map_err(|error| eyre!("this endpoint cannot be used: {error}"))
 }
 
 /// Returns the members of a `[[cluster]]` as backends.
 fn of_cluster(cluster: &ClusterConfig) -> Result<Vec<Backend>> {
     let members = cluster.members.iter().map(|member| {
-        Backend::of(member.signer.to_string(), member.endpoint.as_str(), None, Trust::Operator)
-            .map_err(|error| eyre!("{} cannot be used: {error}", member.endpoint))
+        Backend::from_endpoint(
+            member.signer.to_string(),
+            member.endpoint.as_str(),
+            None,
+            Trust::Operator,
+        )
+        .map_err(|error| eyre!("{} cannot be used: {error}", member.endpoint))
     });
     members.collect()
 }
@@ -190,7 +195,7 @@ fn of_validators(validators: &[RegisteredValidator], trust: Trust) -> (Vec<Backe
     let mut skipped = Vec::new();
     for validator in validators.iter().filter(|validator| validator.status == "active") {
         let name = validator.signer.to_string();
-        let reason = match Backend::of(name, &validator.endpoint, None, trust) {
+        let reason = match Backend::from_endpoint(name, &validator.endpoint, None, trust) {
             Ok(node) if nodes.iter().all(|other| other.rpc != node.rpc) => {
                 nodes.push(node);
                 continue;

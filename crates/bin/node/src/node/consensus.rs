@@ -40,7 +40,7 @@ pub(super) fn engine(
     };
     let engine = BftEngine::new(bft_config(node), node.signer(), node.directory.addresses())?;
     let engine = engine.with_seen_votes(key.gate.seen().clone());
-    Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::of(node)), handed).with_view(view)))
+    Ok(Box::new(engine.with_shares(Arc::new(PeerLinks::new(node)), handed).with_view(view)))
 }
 
 /// Runs the engine once the node has [caught up](follower::catch_up), a remote signer has granted

@@ -200,7 +200,7 @@ fn start_steady(
     services: &mut Services,
 ) {
     let stop = &node.stop;
-    let observed = Observed::of(node, chain, view);
+    let observed = Observed::new(node, chain, view);
     services.spawn_steady("observer", observe(observed, stop.clone()));
     let forks = ForkWatch {
         name: node.config.name.clone(),

@@ -66,7 +66,7 @@ pub(super) async fn observe(observed: Observed, shutdown: CancellationToken) {
 }
 
 impl Observed {
-    pub(super) fn of(node: &Node, chain: &ChainServices, view: watch::Receiver<View>) -> Self {
+    pub(super) fn new(node: &Node, chain: &ChainServices, view: watch::Receiver<View>) -> Self {
         Self {
             metrics: node.metrics.clone(),
             store: node.store.clone(),

@@ -148,7 +148,7 @@ fn node_info(node: &Node) -> NodeInfo {
         version: VERSION,
         git_sha: env!("ANDE_GIT_SHA"),
         mode: config.clusters.last().map_or(config.mode, |cluster| cluster.mode).name(),
-        mode_of_set: |set| Mode::of(set).name(),
+        mode_of_set: |set| Mode::from_set(set).name(),
         settles: config.settles(),
         executor: config.chain.executor.name().into(),
         node_id: keys.node.id(),

@@ -19,7 +19,7 @@ pub(super) struct PeerLinks {
 }
 
 impl PeerLinks {
-    pub(super) fn of(Node { peer_client, directory, .. }: &Node) -> Self {
+    pub(super) fn new(Node { peer_client, directory, .. }: &Node) -> Self {
         Self { client: peer_client.clone(), targets: directory.targets(), book: directory.book() }
     }
 }

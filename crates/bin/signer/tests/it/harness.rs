@@ -178,7 +178,7 @@ impl Client {
         key: &ValidatorKey,
         records: Vec<(B256, alloy_primitives::Bytes)>,
     ) -> Response {
-        self.call(Call::Import(KeyBundle { key: SecretKey::of(key), records })).await
+        self.call(Call::Import(KeyBundle { key: SecretKey::from_key(key), records })).await
     }
 
     /// Returns a valid signature, or `None` if slashing protection rejects the vote.

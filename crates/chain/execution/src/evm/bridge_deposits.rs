@@ -67,7 +67,7 @@ impl BridgeLink {
 
     /// Reads the link from a genesis that has both accounts. Fails if the bridge system account is
     /// set up wrongly.
-    pub(super) fn of(
+    pub(super) fn from_alloc(
         alloc: &BTreeMap<Address, GenesisAccount>,
     ) -> Result<Option<Self>, &'static str> {
         let gate = alloc.get(&GATE).filter(|gate| gate.code.is_some());

@@ -92,7 +92,7 @@ impl BlockFees {
     }
 
     pub(super) const fn space(&self) -> ClosingSpace {
-        ClosingSpace::of(self.settlement.as_ref())
+        ClosingSpace::from_settlement(self.settlement.as_ref())
     }
 
     /// Whether a block needs a closing call even without other transactions.

@@ -147,7 +147,7 @@ impl EvmGenesis {
             .with_changes(ChangeList::GasLimits, fees.gas_limit_changes());
         let fork = forks.at(genesis.timestamp);
         let base_fee = check_header(&genesis)?;
-        let bridge = BridgeLink::of(&genesis.alloc)
+        let bridge = BridgeLink::from_alloc(&genesis.alloc)
             .map_err(|problem| GenesisError::Account { address: COURIER, problem })?;
         if bridge.is_some() && genesis.gas_limit < MIN_GAS_LIMIT {
             let problem = format!("a chain with a bridge needs at least {MIN_GAS_LIMIT}");
@@ -266,7 +266,7 @@ impl EvmGenesis {
     /// Block 0 as the state knows it.
     #[must_use]
     pub fn meta(&self) -> BlockMeta {
-        BlockMeta::of(&self.header)
+        BlockMeta::from_header(&self.header)
     }
 
     /// The accounts of `alloc` as changes to an empty state.

@@ -47,7 +47,7 @@ pub fn finish_import(
     if !name_true_accounts(&receipts.receipts.receipts, transactions) {
         return Err(wrong("its receipts name other senders".to_owned()));
     }
-    let blocks: Vec<_> = headers.iter().map(BlockMeta::of).collect();
+    let blocks: Vec<_> = headers.iter().map(BlockMeta::from_header).collect();
     Ok(import.finish(genesis.meta(), &blocks, record)?)
 }
 

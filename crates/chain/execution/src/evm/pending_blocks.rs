@@ -61,7 +61,7 @@ impl PendingBlocks {
         receipts: BlockReceipts,
         prepared: Prepared,
     ) -> bool {
-        let meta = BlockMeta::of(&header);
+        let meta = BlockMeta::from_header(&header);
         let mut pending = self.pending.lock();
         let head = self.chain.head();
         if head.hash == meta.hash {

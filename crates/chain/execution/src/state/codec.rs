@@ -236,7 +236,7 @@ pub(super) struct ChangedKeys {
 }
 
 impl ChangedKeys {
-    pub(super) fn of(deltas: &Pieces<AccountDelta>) -> Self {
+    pub(super) fn from_deltas(deltas: &Pieces<AccountDelta>) -> Self {
         let accounts = deltas.iter().filter(|delta| delta.before != delta.after);
         let slots = deltas
             .iter()

@@ -74,7 +74,7 @@ pub struct BlockMeta {
 
 impl BlockMeta {
     /// The block with this header.
-    pub(crate) fn of(header: &Header) -> Self {
+    pub(crate) fn from_header(header: &Header) -> Self {
         Self {
             number: header.number,
             hash: header.hash_slow(),

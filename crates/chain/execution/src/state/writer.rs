@@ -258,7 +258,7 @@ fn put_history(batch: &mut Batch<'_>, job: &Job) {
             batch.put(Table::StorageHistory, &key, put_slot(slot.before));
         }
     }
-    let changed = ChangedKeys::of(&job.deltas).put();
+    let changed = ChangedKeys::from_deltas(&job.deltas).put();
     batch.put(Table::Changes, &number.to_be_bytes(), changed);
 }
 

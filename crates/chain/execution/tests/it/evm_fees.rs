@@ -123,7 +123,7 @@ fn with_closing(payload: &Payload, nonce: u64, change: impl FnOnce(&mut ClosingC
     change(&mut call);
     let closing = TxEip1559 {
         to: FUND.into(),
-        gas_limit: ClosingSpace::of(call.settlement.as_ref()).gas,
+        gas_limit: ClosingSpace::from_settlement(call.settlement.as_ref()).gas,
         max_fee_per_gas: payload.decode_header().unwrap().base_fee_per_gas.unwrap().into(),
         max_priority_fee_per_gas: 0,
         input: call.encode(),

@@ -89,7 +89,7 @@ impl Context {
                 break;
             }
             for commit in commits {
-                let sealed = Sealed::of(&commit.block)?;
+                let sealed = Sealed::from_block(&commit.block)?;
                 self.headers.put(&sealed);
                 next = sealed.header.number + 1;
                 headers.push(sealed);
@@ -121,7 +121,7 @@ impl Context {
         let cached = self.headers.get(block.header.height.0);
         let sealed = match cached.filter(|sealed| sealed.hash == block.header.execution_hash) {
             Some(sealed) => sealed,
-            None => Sealed::of(&block)?,
+            None => Sealed::from_block(&block)?,
         };
         self.headers.put(&sealed);
         Ok(Body { sealed, transactions: block.transactions })

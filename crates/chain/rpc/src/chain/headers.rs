@@ -35,7 +35,7 @@ impl Sealed {
         Arc::new(Self { hash, timestamp_ms: header.timestamp.saturating_mul(1_000), header })
     }
 
-    pub(crate) fn of(block: &ande_primitives::Block) -> Result<Arc<Self>, RpcError> {
+    pub(crate) fn from_block(block: &ande_primitives::Block) -> Result<Arc<Self>, RpcError> {
         let (hash, header) = (keccak256(&block.execution), eth_header(&block.execution)?);
         Ok(Arc::new(Self { hash, header, timestamp_ms: block.header.timestamp_ms }))
     }

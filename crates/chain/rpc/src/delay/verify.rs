@@ -188,7 +188,7 @@ impl DelayProof {
 
     fn check_votes(&self, block: &Header, facts: &ChainFacts) -> Result<(), ProofError> {
         let vote = Vote { round: self.round, ..Certificate::without_votes(block).vote() };
-        let (digest, mut tally) = (facts.domain().vote_digest(&vote), Tally::of(&facts.committee));
+        let (digest, mut tally) = (facts.domain().vote_digest(&vote), Tally::new(&facts.committee));
         for (index, signature) in self.votes.iter().enumerate() {
             if !signature.recover(digest).is_ok_and(|signer| tally.add(signer)) {
                 return Err(ProofError::BadVote(index));
@@ -207,7 +207,7 @@ impl DelayProof {
         block: &Header,
         facts: &ChainFacts,
     ) -> Result<(Acceptance, u64), ProofError> {
-        let (domain, mut tally) = (facts.domain(), Tally::of(&facts.committee));
+        let (domain, mut tally) = (facts.domain(), Tally::new(&facts.committee));
         let (era, tx_hash) = (block.era, keccak256(&self.transaction));
         for (index, signed) in self.acceptances.iter().enumerate() {
             let Acceptance { height, timestamp_ms, .. } = signed.acceptance;
@@ -281,7 +281,7 @@ struct Tally<'a> {
 }
 
 impl<'a> Tally<'a> {
-    const fn of(committee: &'a Committee) -> Self {
+    const fn new(committee: &'a Committee) -> Self {
         Self { committee, counted: BTreeSet::new(), weight: 0 }
     }
 

@@ -71,7 +71,7 @@ pub(crate) async fn get_schedule(
     if from.0 > MAX_STORED - MAX_SCHEDULE {
         return Ok(Vec::new());
     }
-    let tip = context.commit_at(latest).await?.map(|tip| Parent::of(&tip.block.header));
+    let tip = context.commit_at(latest).await?.map(|tip| Parent::from_header(&tip.block.header));
     let mut known: Option<Arc<EpochSet>> = None;
     let mut entries = Vec::new();
     for height in (from.0..from.0.saturating_add(count)).map(Height) {

@@ -116,7 +116,7 @@ async fn recordable(store: &Store, l1: &L1View, after: u64) -> Result<Option<Byt
         },
     };
     let Some(index) = index.filter(|it| *it > bridge.last_recorded()) else { return Ok(None) };
-    Ok(RootRecord::of(store, index).await?.filter(|it| it.height > after).map(|it| it.record))
+    Ok(RootRecord::load(store, index).await?.filter(|it| it.height > after).map(|it| it.record))
 }
 
 pub(crate) async fn get_bridge_record(
@@ -126,7 +126,7 @@ pub(crate) async fn get_bridge_record(
     let (index, store) = (args.number(0)?, &context.services.store);
     Ok(match index {
         _ if bridge(&context).is_none() => None,
-        Some(index) if index < MAX_STORED => RootRecord::of(store, index).await?,
+        Some(index) if index < MAX_STORED => RootRecord::load(store, index).await?,
         Some(_) => None,
         None => RootRecord::newest_settled(store).await?,
     })

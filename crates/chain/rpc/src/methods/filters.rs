@@ -26,7 +26,7 @@ impl Marks<'_> {
     /// Marks the filter, if this call is a poll of one.
     pub(crate) fn before(&mut self, call: &Request<'_>) {
         if call.method == FILTER_CHANGES
-            && let Ok(id) = Args::parse(&call.params(), 1).and_then(|args| FilterId::of(&args))
+            && let Ok(id) = Args::parse(&call.params(), 1).and_then(|args| FilterId::parse(&args))
         {
             self.mark(id);
         }
@@ -42,7 +42,7 @@ enum FilterId {
 }
 
 impl FilterId {
-    fn of(args: &Args) -> Result<String, RpcError> {
+    fn parse(args: &Args) -> Result<String, RpcError> {
         Ok(match args.required(0)? {
             Self::Text(id) => id,
             Self::Number(number) => number.to_string(),
@@ -82,14 +82,14 @@ pub(crate) async fn new_pending_transaction_filter(
 }
 
 pub(crate) async fn uninstall_filter(context: Arc<Context>, args: Args) -> Result<bool, RpcError> {
-    Ok(context.filters.remove(&FilterId::of(&args)?))
+    Ok(context.filters.remove(&FilterId::parse(&args)?))
 }
 
 pub(crate) async fn get_filter_logs(
     context: Arc<Context>,
     args: Args,
 ) -> Result<Vec<Timed<Log>>, RpcError> {
-    let filter = context.filters.with(&FilterId::of(&args)?, |entry| match &entry.kind {
+    let filter = context.filters.with(&FilterId::parse(&args)?, |entry| match &entry.kind {
         Kind::Logs(filter) => Some(filter.clone()),
         Kind::Blocks | Kind::Transactions { .. } => None,
     })?;
@@ -115,7 +115,7 @@ pub(crate) async fn get_filter_changes(
     context: Arc<Context>,
     args: Args,
 ) -> Result<FilterChanges, RpcError> {
-    let id = FilterId::of(&args)?;
+    let id = FilterId::parse(&args)?;
     let changes = context.filters.with(&id, |entry| match &mut entry.kind {
         Kind::Blocks => Changes::Blocks(entry.next),
         Kind::Logs(filter) => Changes::Logs(entry.next, filter.clone()),

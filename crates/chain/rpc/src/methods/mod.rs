@@ -222,7 +222,8 @@ impl Table {
     }
 
     fn serves(&self, name: &str) -> bool {
-        Namespace::of(name).is_none_or(|namespace| self.context.namespaces.contains(&namespace))
+        Namespace::from_method(name)
+            .is_none_or(|namespace| self.context.namespaces.contains(&namespace))
     }
 
     fn add<F, Fut, T>(

@@ -30,7 +30,7 @@ async fn healthz() -> &'static str {
 }
 
 async fn readyz(State(context): State<Arc<Context>>) -> Response {
-    let readiness = Readiness::of(&context, context.audience).await;
+    let readiness = Readiness::evaluate(&context, context.audience).await;
     let status =
         if readiness.is_ready() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(readiness.body())).into_response()
@@ -52,7 +52,7 @@ async fn lbz(State(context): State<Arc<Context>>) -> (StatusCode, &'static str) 
     if context.services.draining.is_on() {
         return (StatusCode::NOT_FOUND, "draining");
     }
-    if Readiness::of(&context, context.audience).await.serves_reads() {
+    if Readiness::evaluate(&context, context.audience).await.serves_reads() {
         (StatusCode::OK, "ready")
     } else {
         (StatusCode::SERVICE_UNAVAILABLE, "not ready")

@@ -23,9 +23,10 @@ use crate::{
 /// geth's message for a subscription over HTTP.
 const NO_NOTIFICATIONS: &str = "notifications not supported";
 /// Message for a response that does not fit into the budget for unread responses.
-pub(crate) const NO_ROOM: &str = "too many large responses are waiting for their clients";
+pub(crate) const RESPONSE_BUDGET_EXCEEDED: &str =
+    "too many large responses are waiting for their clients";
 /// Message for a request that is rejected because of overload.
-pub(crate) const TOO_MANY: &str = "too many requests at the same time";
+pub(crate) const OVERLOADED: &str = "too many requests at the same time";
 
 /// Message for a transaction sent to a read-only node. IPPAN-L2's followers use the same text.
 const READS_ONLY: &str = "not leader - reads only";
@@ -92,7 +93,7 @@ where
         let this = self.clone();
         async move {
             let room = this.room();
-            if let Some(batch) = TransactionBatch::of(&batch, &this.all, &this.own) {
+            if let Some(batch) = TransactionBatch::detect(&batch, &this.all, &this.own) {
                 return this.queued(this.transactions(batch, &room).await, room);
             }
             this.queued(this.entries(batch, &room).await, room)
@@ -117,7 +118,7 @@ where
 {
     fn lacks_token(&self, method: &str) -> bool {
         !self.is_admin
-            && Namespace::of(method) == Some(Namespace::Admin)
+            && Namespace::from_method(method) == Some(Namespace::Admin)
             && self.all.methods.contains(method)
     }
 
@@ -250,7 +251,7 @@ where
                 (Ok(_own), Ok(_admitted)) => self.limited(id.clone(), request).await,
                 _ => {
                     self.all.shed(Shed::Calls);
-                    failure(id.clone(), error_codes::LIMIT_EXCEEDED, TOO_MANY.into())
+                    failure(id.clone(), error_codes::LIMIT_EXCEEDED, OVERLOADED.into())
                 }
             }
         } else {
@@ -306,7 +307,7 @@ fn size(answer: &MethodResponse) -> usize {
 }
 
 fn no_room(id: Id<'_>) -> MethodResponse {
-    failure(id, error_codes::LIMIT_EXCEEDED, NO_ROOM.into())
+    failure(id, error_codes::LIMIT_EXCEEDED, RESPONSE_BUDGET_EXCEEDED.into())
 }
 
 fn failure(id: Id<'_>, code: i32, text: Cow<'static, str>) -> MethodResponse {

@@ -64,7 +64,7 @@ pub(super) fn status_routes(are_served: bool) -> Router<Arc<Context>> {
 
 async fn metrics(State(context): State<Arc<Context>>) -> Response {
     let services = &context.services;
-    let readiness = Readiness::of(&context, Audience::Operator).await;
+    let readiness = Readiness::evaluate(&context, Audience::Operator).await;
     services.metrics.chain_sync_lag.set(readiness.lag_blocks);
     services.metrics.node_draining.set_flag(services.draining.is_on());
     services.metrics.node_time.set(now_ms() as f64 / 1_000.0);

@@ -9,7 +9,7 @@ use axum::{
 };
 use serde_json::json;
 
-use super::middleware::{NO_ROOM, TOO_MANY};
+use super::middleware::{OVERLOADED, RESPONSE_BUDGET_EXCEEDED};
 use crate::{context::Context, error_codes::LIMIT_EXCEEDED};
 
 /// Counts the rejection and returns status 429.
@@ -19,8 +19,8 @@ pub(super) fn reject(context: &Context, reason: Shed) -> Response {
     metrics.rpc_requests.inc(&method);
     metrics.rpc_errors.inc(&method);
     let message = match reason {
-        Shed::Calls | Shed::Streams => TOO_MANY,
-        Shed::ResponseBytes | Shed::SlowResponse => NO_ROOM,
+        Shed::Calls | Shed::Streams => OVERLOADED,
+        Shed::ResponseBytes | Shed::SlowResponse => RESPONSE_BUDGET_EXCEEDED,
         Shed::Connections => "too many open connections",
         Shed::AddressConnections => {
             "too many open connections from this address; a load balancer belongs in rpc.trusted_proxies"

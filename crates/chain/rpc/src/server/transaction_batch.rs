@@ -34,7 +34,7 @@ pub(super) struct TransactionBatch<'a> {
 
 impl<'a> TransactionBatch<'a> {
     /// None for another batch, and where a call of it may be refused. `own` bounds its client.
-    pub(super) fn of(batch: &'a Batch<'_>, all: &'a Calls, own: &'a Semaphore) -> Option<Self> {
+    pub(super) fn detect(batch: &'a Batch<'_>, all: &'a Calls, own: &'a Semaphore) -> Option<Self> {
         if !all.methods.contains(SEND) || all.forbids(SEND) {
             return None;
         }

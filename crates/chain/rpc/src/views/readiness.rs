@@ -28,7 +28,7 @@ pub(crate) struct Readiness {
 }
 
 impl Readiness {
-    pub(crate) async fn of(context: &Context, audience: Audience) -> Self {
+    pub(crate) async fn evaluate(context: &Context, audience: Audience) -> Self {
         let services = &context.services;
         let mut problems = Problems::new(audience);
         let set = tokio::time::timeout(DB_TIMEOUT, context.current_set()).await;
@@ -119,7 +119,7 @@ impl Context {
     /// Returns how far the chain is from its launch, or `None` once it has launched.
     pub(crate) fn launch(&self) -> Option<LaunchProgress> {
         let has_blocks = self.heads().latest.0 > 0;
-        LaunchProgress::of(&self.services.l1.borrow()).filter(|_| !has_blocks)
+        LaunchProgress::from_view(&self.services.l1.borrow()).filter(|_| !has_blocks)
     }
 }
 

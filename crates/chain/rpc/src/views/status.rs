@@ -21,7 +21,7 @@ const COUNTED_BATCHES: u64 = 100;
 const SHOWN_BATCHES: u64 = 5;
 
 pub(crate) async fn status(context: &Context, audience: Audience) -> Value {
-    let readiness = Readiness::of(context, audience).await;
+    let readiness = Readiness::evaluate(context, audience).await;
     let set = context.current_set().await.ok().flatten();
     let batches = batches(context).await;
     let services = &context.services;
@@ -46,7 +46,7 @@ pub(crate) async fn status(context: &Context, audience: Audience) -> Value {
     let blocks = context.recent.read(&services.store, heads.latest).await.unwrap_or_default();
     let latest_ms = blocks.first().map(|block| block.timestamp_ms);
     let turn = match rules {
-        Some(rules) => Turn::of(context, rules, view.height, latest_ms).await,
+        Some(rules) => Turn::current(context, rules, view.height, latest_ms).await,
         None => None,
     };
     let mode = info.mode(set.as_deref());

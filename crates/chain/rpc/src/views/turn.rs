@@ -24,7 +24,7 @@ pub(super) struct Turn {
 impl Turn {
     /// The window of the next block; none where the lead does not end. `latest_ms` is the time of the
     /// latest block.
-    pub(super) async fn of(
+    pub(super) async fn current(
         context: &Context,
         rules: ScheduleRules,
         next: Height,

@@ -63,7 +63,7 @@ impl Chain {
     /// engine cancels the build.
     async fn build_until(&self, turn: &Turn, deadline: Instant) -> Result<Block, AppError> {
         self.timely_bytes.lock().begin_turn(turn.start.height, turn.round);
-        let mut pace = Pace::of(turn, deadline, &self.timely_bytes.lock());
+        let mut pace = Pace::new(turn, deadline, &self.timely_bytes.lock());
         if turn.round == Round(0) && turn.start.set.committee.size() == 1 {
             pace = pace.of_sole_validator(&mut self.sole_budget.lock());
         }

@@ -98,7 +98,7 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    pub(super) fn of(turn: &Turn, deadline: Instant, timely: &TimelyBytes) -> Self {
+    pub(super) fn new(turn: &Turn, deadline: Instant, timely: &TimelyBytes) -> Self {
         let bytes = match turn.round {
             Round(0) => usize::MAX,
             _ => (WHOLE_BYTES / turn.start.set.committee.size().max(1)).max(LEAST_BYTES),

@@ -99,7 +99,7 @@ impl<'a, E: Executor + ?Sized> Replay<'a, E> {
     async fn apply(&mut self, header: &Header) -> Result<(), SequencerError> {
         self.executor.commit(header.execution_hash).await?;
         failpoint("replay-after-commit").await;
-        self.tip = Tip::of(header);
+        self.tip = Tip::from_header(header);
         Ok(())
     }
 }

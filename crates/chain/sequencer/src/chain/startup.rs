@@ -41,7 +41,7 @@ pub(super) async fn catch_up(
 ) -> Result<Tip, SequencerError> {
     let genesis = Tip::genesis(&executor.genesis());
     let stored = store.tip().await?;
-    let tip = stored.as_ref().map_or(genesis, |commit| Tip::of(&commit.block.header));
+    let tip = stored.as_ref().map_or(genesis, |commit| Tip::from_header(&commit.block.header));
     let payload = stored.as_ref().map(|commit| Payload::of_block(&commit.block));
     if let Recovery::Behind { number } = executor.recover(payload.as_ref()).await? {
         replay(store, executor, genesis, Height(number), tip.parent.height).await?;
@@ -74,7 +74,7 @@ async fn replay(
         Height(0) => genesis,
         height => {
             let commit = store.commit_at(height).await?.ok_or_else(|| missing(height))?;
-            Tip::of(&commit.block.header)
+            Tip::from_header(&commit.block.header)
         }
     };
     let mut replay = Replay::after(executor, parent);

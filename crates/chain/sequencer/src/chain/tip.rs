@@ -34,9 +34,9 @@ impl Tip {
         }
     }
 
-    pub(crate) fn of(header: &Header) -> Self {
+    pub(crate) fn from_header(header: &Header) -> Self {
         Self {
-            parent: Parent::of(header),
+            parent: Parent::from_header(header),
             execution_hash: header.execution_hash,
             forced: header.forced(),
             genesis_ms: None,
@@ -48,7 +48,8 @@ impl Tip {
     /// Moves on to the next block.
     pub(crate) fn advance(&mut self, header: &Header) {
         let is_same = header.timestamp_ms < next_second(self.parent.timestamp_ms);
-        *self = Self { shares_seconds: self.shares_seconds || is_same, ..Self::of(header) };
+        *self =
+            Self { shares_seconds: self.shares_seconds || is_same, ..Self::from_header(header) };
     }
 
     /// The time that a block made at `at_ms` comes after. While that of the genesis is to come, no block is executed.

@@ -168,7 +168,7 @@ async fn an_endpoint_has_only_the_weight_of_the_member_that_registered_it() {
     node.store.put_set(&EpochSet { committee, ..set(0) }).await.unwrap();
     wait(directory.weights(), |weights| *weights != Default::default()).await;
     let weights = directory.weights().borrow().clone();
-    let of = |url: String| weights.of(&PeerTarget::new(other.id(), &url).unwrap());
+    let of = |url: String| weights.weight(&PeerTarget::new(other.id(), &url).unwrap());
     assert_eq!(endpoints.map(of), [1, 8, 0]);
     assert_eq!([3, 4].map(|weight| weights.includes_honest(weight)), [false, true]);
 }

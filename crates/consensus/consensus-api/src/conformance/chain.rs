@@ -21,7 +21,7 @@ use crate::{AppError, Application, Candidate, Evidence, Parent, StartHeight, Tur
 /// Hash of the block before the first.
 const GENESIS: B256 = B256::repeat_byte(0x11);
 /// How long a twin waits for the other before it builds.
-const TWIN_PATIENCE: Duration = Duration::from_millis(400);
+const TWIN_WAIT: Duration = Duration::from_millis(400);
 
 /// How a chain judges the blocks of others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,7 +163,7 @@ impl MemoryChain {
         let mut changes = twin.changes();
         let meeting =
             async { while twin.disk().asked < Some(slot) && changes.changed().await.is_ok() {} };
-        let _ = tokio::time::timeout(TWIN_PATIENCE, meeting).await;
+        let _ = tokio::time::timeout(TWIN_WAIT, meeting).await;
     }
 
     /// Has commits fail, or work again.
@@ -245,7 +245,7 @@ impl Disk {
 
     fn parent(&self) -> Parent {
         let last = self.commits.last();
-        last.map_or(Parent::genesis(GENESIS), |commit| Parent::of(&commit.block.header))
+        last.map_or(Parent::genesis(GENESIS), |commit| Parent::from_header(&commit.block.header))
     }
 
     fn start(&self) -> Option<StartHeight> {

@@ -19,7 +19,7 @@ use super::{MemoryChain, MemorySigner, Options};
 use crate::{ConsensusSigner, EngineError, OrderingEngine, PeerAddress, View};
 
 /// How long a scenario waits for anything.
-const PATIENCE: Duration = Duration::from_secs(90);
+const STEP_TIMEOUT: Duration = Duration::from_secs(90);
 /// How often a condition is tried.
 const POLL: Duration = Duration::from_millis(20);
 
@@ -200,7 +200,7 @@ impl Cluster {
     pub async fn stop(&mut self, index: usize) -> Result<(), EngineError> {
         let run = self.nodes[index].run.take().expect("the node runs");
         run.shutdown.cancel();
-        tokio::time::timeout(PATIENCE, run.task).await.expect("the engine stops").unwrap()
+        tokio::time::timeout(STEP_TIMEOUT, run.task).await.expect("the engine stops").unwrap()
     }
 
     /// Waits until an engine stops by itself; returns its node, and why.
@@ -306,7 +306,7 @@ impl Cluster {
     }
 
     async fn wait_until(&self, what: &str, condition: impl Fn(&Self) -> bool) {
-        let deadline = Instant::now() + PATIENCE;
+        let deadline = Instant::now() + STEP_TIMEOUT;
         while !condition(self) {
             if Instant::now() > deadline {
                 for (index, node) in self.nodes.iter().enumerate() {

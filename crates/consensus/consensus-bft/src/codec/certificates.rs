@@ -60,7 +60,9 @@ pub(super) struct WirePolka {
 }
 
 impl WirePolka {
-    pub(super) fn of(certificate: &PolkaCertificate<Ctx>) -> Result<Self, CodecError> {
+    pub(super) fn from_certificate(
+        certificate: &PolkaCertificate<Ctx>,
+    ) -> Result<Self, CodecError> {
         let signatures = certificate
             .polka_signatures
             .iter()
@@ -132,7 +134,9 @@ pub(super) struct WireRound {
 }
 
 impl WireRound {
-    pub(super) fn of(certificate: &RoundCertificate<Ctx>) -> Result<Self, CodecError> {
+    pub(super) fn from_certificate(
+        certificate: &RoundCertificate<Ctx>,
+    ) -> Result<Self, CodecError> {
         let votes = certificate
             .round_signatures
             .iter()
@@ -189,6 +193,6 @@ impl EngineCodec<PolkaCertificate<Ctx>> for Codec {
     }
 
     fn encode(&self, certificate: &PolkaCertificate<Ctx>) -> Result<Bytes, CodecError> {
-        Ok(frame(Tag::PolkaCertificate, &WirePolka::of(certificate)?))
+        Ok(frame(Tag::PolkaCertificate, &WirePolka::from_certificate(certificate)?))
     }
 }

@@ -40,7 +40,7 @@ struct WireVote {
 }
 
 impl WireVote {
-    fn of(signed: &SignedMessage<Ctx, Vote>) -> Result<Self, CodecError> {
+    fn from_vote(signed: &SignedMessage<Ctx, Vote>) -> Result<Self, CodecError> {
         let vote = &signed.message;
         Ok(Self {
             precommit: vote.kind == VoteType::Precommit,
@@ -76,7 +76,7 @@ struct WireProposal {
 }
 
 impl WireProposal {
-    fn of(signed: &SignedMessage<Ctx, Proposal>) -> Result<Self, CodecError> {
+    fn from_proposal(signed: &SignedMessage<Ctx, Proposal>) -> Result<Self, CodecError> {
         let proposal = &signed.message;
         let (signature, binding) = proposal_signatures(&signed.signature)?;
         Ok(Self {
@@ -138,9 +138,9 @@ impl EngineCodec<SignedConsensusMsg<Ctx>> for Codec {
 
     fn encode(&self, msg: &SignedConsensusMsg<Ctx>) -> Result<Bytes, CodecError> {
         match msg {
-            SignedConsensusMsg::Vote(vote) => Ok(frame(Tag::Vote, &WireVote::of(vote)?)),
+            SignedConsensusMsg::Vote(vote) => Ok(frame(Tag::Vote, &WireVote::from_vote(vote)?)),
             SignedConsensusMsg::Proposal(proposal) => {
-                Ok(frame(Tag::Proposal, &WireProposal::of(proposal)?))
+                Ok(frame(Tag::Proposal, &WireProposal::from_proposal(proposal)?))
             }
         }
     }
@@ -165,12 +165,12 @@ impl EngineCodec<LivenessMsg<Ctx>> for Codec {
 
     fn encode(&self, msg: &LivenessMsg<Ctx>) -> Result<Bytes, CodecError> {
         match msg {
-            LivenessMsg::Vote(vote) => Ok(frame(Tag::Vote, &WireVote::of(vote)?)),
+            LivenessMsg::Vote(vote) => Ok(frame(Tag::Vote, &WireVote::from_vote(vote)?)),
             LivenessMsg::PolkaCertificate(certificate) => {
-                Ok(frame(Tag::PolkaCertificate, &WirePolka::of(certificate)?))
+                Ok(frame(Tag::PolkaCertificate, &WirePolka::from_certificate(certificate)?))
             }
             LivenessMsg::SkipRoundCertificate(certificate) => {
-                Ok(frame(Tag::RoundCertificate, &WireRound::of(certificate)?))
+                Ok(frame(Tag::RoundCertificate, &WireRound::from_certificate(certificate)?))
             }
         }
     }

@@ -31,7 +31,7 @@ struct WireInit {
 }
 
 impl WireInit {
-    fn of(init: &Init) -> Result<Self, CodecError> {
+    fn from_init(init: &Init) -> Result<Self, CodecError> {
         Ok(Self {
             height: init.height.0,
             round: init.round.0,
@@ -72,7 +72,7 @@ struct WireWake {
 }
 
 impl WireWake {
-    const fn of(wake: &Wake) -> Self {
+    const fn from_wake(wake: &Wake) -> Self {
         Self { height: wake.height.0, signature: wake.signature }
     }
 
@@ -89,7 +89,7 @@ struct WirePass {
 }
 
 impl WirePass {
-    const fn of(pass: &Pass) -> Self {
+    const fn from_pass(pass: &Pass) -> Self {
         Self { height: pass.height.0, rounds: pass.rounds, signature: pass.signature }
     }
 
@@ -122,7 +122,7 @@ struct Streamed<T: Encodable + Decodable> {
 }
 
 impl<T: Encodable + Decodable> Streamed<T> {
-    fn of(message: &StreamMessage<ProposalPart>, content: T) -> Result<Self, CodecError> {
+    fn from_message(message: &StreamMessage<ProposalPart>, content: T) -> Result<Self, CodecError> {
         let stream = ChainBytes(message.stream_id.to_bytes());
         let streamed = Self { stream, sequence: message.sequence, content };
         streamed.check()?;
@@ -167,10 +167,10 @@ impl EngineCodec<ProposalPart> for Codec {
 
     fn encode(&self, part: &ProposalPart) -> Result<Bytes, CodecError> {
         Ok(match part {
-            ProposalPart::Init(init) => frame(Tag::PartInit, &WireInit::of(init)?),
+            ProposalPart::Init(init) => frame(Tag::PartInit, &WireInit::from_init(init)?),
             ProposalPart::Data(bytes) => frame(Tag::PartData, &ChainBytes(bytes.clone())),
-            ProposalPart::Wake(wake) => frame(Tag::PartWake, &WireWake::of(wake)),
-            ProposalPart::Pass(pass) => frame(Tag::PartPass, &WirePass::of(pass)),
+            ProposalPart::Wake(wake) => frame(Tag::PartWake, &WireWake::from_wake(wake)),
+            ProposalPart::Pass(pass) => frame(Tag::PartPass, &WirePass::from_pass(pass)),
             ProposalPart::Share(share) => frame(Tag::PartShare, share),
         })
     }
@@ -209,22 +209,23 @@ impl EngineCodec<StreamMessage<ProposalPart>> for Codec {
 
     fn encode(&self, message: &StreamMessage<ProposalPart>) -> Result<Bytes, CodecError> {
         Ok(match &message.content {
-            StreamContent::Data(ProposalPart::Init(init)) => {
-                frame(Tag::StreamInit, &Streamed::of(message, WireInit::of(init)?)?)
-            }
+            StreamContent::Data(ProposalPart::Init(init)) => frame(
+                Tag::StreamInit,
+                &Streamed::from_message(message, WireInit::from_init(init)?)?,
+            ),
             StreamContent::Data(ProposalPart::Data(bytes)) => {
-                frame(Tag::StreamData, &Streamed::of(message, ChainBytes(bytes.clone()))?)
+                frame(Tag::StreamData, &Streamed::from_message(message, ChainBytes(bytes.clone()))?)
             }
             StreamContent::Data(ProposalPart::Wake(wake)) => {
-                frame(Tag::StreamWake, &Streamed::of(message, WireWake::of(wake))?)
+                frame(Tag::StreamWake, &Streamed::from_message(message, WireWake::from_wake(wake))?)
             }
             StreamContent::Data(ProposalPart::Pass(pass)) => {
-                frame(Tag::StreamPass, &Streamed::of(message, WirePass::of(pass))?)
+                frame(Tag::StreamPass, &Streamed::from_message(message, WirePass::from_pass(pass))?)
             }
             StreamContent::Data(ProposalPart::Share(share)) => {
-                frame(Tag::StreamShare, &Streamed::of(message, Share::clone(share))?)
+                frame(Tag::StreamShare, &Streamed::from_message(message, Share::clone(share))?)
             }
-            StreamContent::Fin => frame(Tag::StreamFin, &Streamed::of(message, true)?),
+            StreamContent::Fin => frame(Tag::StreamFin, &Streamed::from_message(message, true)?),
         })
     }
 }

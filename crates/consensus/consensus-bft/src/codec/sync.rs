@@ -55,7 +55,7 @@ struct WireDecided {
 }
 
 impl WireDecided {
-    fn of(value: &RawDecidedValue<Ctx>) -> Result<Self, CodecError> {
+    fn from_value(value: &RawDecidedValue<Ctx>) -> Result<Self, CodecError> {
         let certificate = &value.certificate;
         let signatures = certificate
             .commit_signatures
@@ -138,13 +138,16 @@ struct WireResponse {
 }
 
 impl WireResponse {
-    fn of(response: &Response<Ctx>) -> Result<Self, CodecError> {
+    fn from_response(response: &Response<Ctx>) -> Result<Self, CodecError> {
         let Response::ValueResponse(response) = response;
         if response.values.len() > MAX_RESPONSE_VALUES {
             return Err(CodecError::Bounds("too many blocks in a response"));
         }
-        let values =
-            response.values.iter().map(WireDecided::of).collect::<Result<_, CodecError>>()?;
+        let values = response
+            .values
+            .iter()
+            .map(WireDecided::from_value)
+            .collect::<Result<_, CodecError>>()?;
         Ok(Self { start: response.start_height.0, values: WireValues(values) })
     }
 }
@@ -202,13 +205,13 @@ impl EngineCodec<Response<Ctx>> for Codec {
     }
 
     fn encode(&self, response: &Response<Ctx>) -> Result<Bytes, CodecError> {
-        Ok(frame(Tag::SyncResponse, &WireResponse::of(response)?))
+        Ok(frame(Tag::SyncResponse, &WireResponse::from_response(response)?))
     }
 }
 
 impl HasEncodedLen<Response<Ctx>> for Codec {
     fn encoded_len(&self, response: &Response<Ctx>) -> Result<usize, CodecError> {
-        Ok(FRAME_BYTES + WireResponse::of(response)?.length())
+        Ok(FRAME_BYTES + WireResponse::from_response(response)?.length())
     }
 }
 

@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use libp2p::PeerId;
 
 /// Ticks that a proof may take. Ticks and not time: a node that was frozen has not read it yet.
-const PATIENCE: u8 = 5;
+const PROOF_TIMEOUT_TICKS: u8 = 5;
 
 /// The peers whose proof is awaited, with the ticks since they connected.
 #[derive(Debug, Default)]
@@ -29,7 +29,7 @@ impl KeyProofs {
     pub(super) fn tick(&mut self) -> Vec<PeerId> {
         let overdue = self.0.extract_if(|_, ticks| {
             *ticks += 1;
-            *ticks == PATIENCE
+            *ticks == PROOF_TIMEOUT_TICKS
         });
         overdue.map(|(peer, _)| peer).collect()
     }

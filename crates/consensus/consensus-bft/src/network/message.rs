@@ -95,11 +95,21 @@ impl Message {
                     && verifier.is_proposal_by(proposal, &proposal.signature, proposer)
             }
             Self::Polka(polka) => verifier
-                .verify_polka_certificate(&Ctx, polka, &ValidatorSet::of(current), thresholds)
+                .verify_polka_certificate(
+                    &Ctx,
+                    polka,
+                    &ValidatorSet::from_start(current),
+                    thresholds,
+                )
                 .now_or_never()
                 .is_some_and(|checked| checked.is_ok()),
             Self::Round(round) => verifier
-                .verify_round_certificate(&Ctx, round, &ValidatorSet::of(current), thresholds)
+                .verify_round_certificate(
+                    &Ctx,
+                    round,
+                    &ValidatorSet::from_start(current),
+                    thresholds,
+                )
                 .now_or_never()
                 .is_some_and(|checked| checked.is_ok()),
             Self::Part(_, StreamContent::Data(part)) => match part {

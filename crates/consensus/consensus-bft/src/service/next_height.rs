@@ -15,7 +15,7 @@ use std::{
 };
 
 use ande_consensus_api::{
-    AppError, EngineError, EnginePhase, PeerAddress, SET_PATIENCE, StartHeight, View,
+    AppError, EngineError, EnginePhase, PeerAddress, SET_WAIT_NOTICE, StartHeight, View,
 };
 use ande_primitives::{EpochSet, Height, QuorumFraction, Round};
 use malachitebft_core_types::HeightParams;
@@ -255,7 +255,7 @@ async fn prepare(shared: Arc<Shared>, report: mpsc::UnboundedSender<Report>, beg
 async fn next_start(shared: &Shared, begin: &Begin) -> Result<StartHeight, EngineError> {
     let asked = ask_start(shared);
     tokio::pin!(asked);
-    let start = match tokio::time::timeout(SET_PATIENCE, &mut asked).await {
+    let start = match tokio::time::timeout(SET_WAIT_NOTICE, &mut asked).await {
         Ok(start) => start?,
         Err(_) => {
             warn!("the validator set of the next height is not known yet");

@@ -83,7 +83,7 @@ impl Service {
             info!(height = height.0, proposer = %start.proposer(Round(0)), "skipping the proposer: it is offline or is transferring leadership");
         }
         let left = self.shared.config.block_time.saturating_sub(running.since.elapsed());
-        let params = HeightParams::new(ValidatorSet::of(start), timeouts, Some(left));
+        let params = HeightParams::new(ValidatorSet::from_start(start), timeouts, Some(left));
         let started = match self.state.port.take() {
             Some(StartPort::First(reply)) => reply.send((height.into(), params)).is_ok(),
             Some(StartPort::Next(reply)) => reply.send(Next::Start(height.into(), params)).is_ok(),

@@ -28,8 +28,8 @@ impl Coding {
         block_hash: B256,
         block: bytes::Bytes,
     ) -> Option<Self> {
-        let (height, plan) = (start.height, Plan::of(&start.set, block.len(), peers)?);
-        let code = move || (Unsigned::of(height, block_hash, &block.into(), &plan), plan);
+        let (height, plan) = (start.height, Plan::new(&start.set, block.len(), peers)?);
+        let code = move || (Unsigned::new(height, block_hash, &block.into(), &plan), plan);
         Some(Self(tokio::task::spawn_blocking(code)))
     }
 
@@ -49,7 +49,12 @@ pub(super) struct Unsigned {
 
 impl Unsigned {
     /// Takes milliseconds.
-    pub(super) fn of(height: Height, block_hash: B256, block: &Bytes, plan: &Plan) -> Option<Self> {
+    pub(super) fn new(
+        height: Height,
+        block_hash: B256,
+        block: &Bytes,
+        plan: &Plan,
+    ) -> Option<Self> {
         let (needed, total) = (plan.needed, plan.relays.len());
         let size = share_bytes(block.len(), needed);
         let mut shares: Vec<Bytes> = block.chunks(size).map(|it| block.slice_ref(it)).collect();
@@ -169,7 +174,7 @@ mod tests {
             let block: Bytes = (0..length).map(|_| random.next(256) as u8).collect();
             let plan = Plan { needed, relays: vec![Address::ZERO; total] };
             let Unsigned { manifest, shares, .. } =
-                Unsigned::of(Height(1), B256::ZERO, &block, &plan).unwrap();
+                Unsigned::new(Height(1), B256::ZERO, &block, &plan).unwrap();
             let (own, coded) = shares.split_at(needed);
             assert!(
                 reed_solomon_simd::encode(needed, coded.len(), own).unwrap() == coded,

@@ -25,7 +25,7 @@ pub(crate) struct Plan {
 
 impl Plan {
     /// For a block of so many bytes, of a proposer that reaches these other validators. None when it goes out whole.
-    pub(crate) fn of(set: &EpochSet, length: usize, peers: &[Address]) -> Option<Self> {
+    pub(crate) fn new(set: &EpochSet, length: usize, peers: &[Address]) -> Option<Self> {
         let committee = &set.committee;
         let members = committee.members().iter().filter(|member| peers.contains(&member.signer));
         let members: Vec<&Member> = members.collect();

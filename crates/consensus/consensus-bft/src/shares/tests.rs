@@ -27,7 +27,7 @@ fn set_of(weights: &[u64], signer: impl Fn(usize) -> Address) -> EpochSet {
 /// Of the first member, who reaches all.
 fn plan(weights: &[u64], length: usize) -> Option<Plan> {
     let others: Vec<Address> = (1..weights.len()).map(address).collect();
-    Plan::of(&set_of(weights, address), length, &others)
+    Plan::new(&set_of(weights, address), length, &others)
 }
 
 #[test]
@@ -37,7 +37,7 @@ fn small_blocks_small_sets_and_clusters_go_whole() {
     assert_eq!(plan(&[1; 100], 40_000), None);
     let others: Vec<Address> = (1..9).map(address).collect();
     let cluster = EpochSet { quorum: QuorumFraction::MAJORITY, ..set_of(&[1; 9], address) };
-    assert_eq!(Plan::of(&cluster, FULL, &others), None);
+    assert_eq!(Plan::new(&cluster, FULL, &others), None);
 }
 
 #[test]
@@ -115,7 +115,7 @@ impl Scene {
         let start = StartHeight::after(Parent::genesis(B256::ZERO), Arc::new(set));
         let all = start.set.committee.members().iter().map(|member| member.signer);
         let others: Vec<Address> = all.filter(|it| *it != start.proposer(Round(0))).collect();
-        let plan = Plan::of(&start.set, FULL, &others).unwrap();
+        let plan = Plan::new(&start.set, FULL, &others).unwrap();
         Self { start, block: (0..251).cycle().take(FULL).collect(), plan }
     }
 
@@ -134,7 +134,7 @@ impl Scene {
         let (signer, faults) =
             (MemorySigner::new(key, domain()), tokio::sync::mpsc::unbounded_channel());
         let signer = EngineSigner::new(Arc::new(signer), self.height_sets(), faults.0);
-        let unsigned = Unsigned::of(Height(height), hash, &self.block, &self.plan).unwrap();
+        let unsigned = Unsigned::new(Height(height), hash, &self.block, &self.plan).unwrap();
         unsigned.sign(&signer).await.unwrap()
     }
 

@@ -194,7 +194,7 @@ pub struct SecretKey(B256);
 impl SecretKey {
     /// Copies a key.
     #[must_use]
-    pub fn of(key: &ValidatorKey) -> Self {
+    pub fn from_key(key: &ValidatorKey) -> Self {
         Self(B256::new(key.signing_key().to_bytes().into()))
     }
 

@@ -19,7 +19,7 @@ pub(crate) enum WalState {
 impl WalState {
     /// `high` is the key's highest vote, `logged` the height of the WAL, and `next` the height after
     /// the stored chain.
-    pub(crate) fn of(
+    pub(crate) fn new(
         high: Option<HighWater>,
         logged: Option<Height>,
         next: Height,

@@ -117,7 +117,8 @@ impl Columns {
             self.written = shorter.unwrap_or_else(|| Written::after(&self.previous));
         }
         for Commit { block, .. } in &commits[self.written.count..] {
-            let outline = Outline::of(block).ok_or(BatchError::ExecutionHeader(block.height()))?;
+            let outline =
+                Outline::from_block(block).ok_or(BatchError::ExecutionHeader(block.height()))?;
             if self.written.count + 1 == commits.len() {
                 self.shorter = Some(self.written.clone());
             }
@@ -171,7 +172,7 @@ impl OutlinedBatch {
     /// # Errors
     /// The first difference.
     pub fn check(self, claim: &Claim<'_>, blocks: Vec<Block>) -> Result<(), BatchError> {
-        if !blocks.iter().map(Outline::of).eq(self.outlines.into_iter().map(Some)) {
+        if !blocks.iter().map(Outline::from_block).eq(self.outlines.into_iter().map(Some)) {
             return Err(BatchError::Claim { field: "run of blocks" });
         }
         claim.check_header(

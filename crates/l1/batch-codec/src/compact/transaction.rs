@@ -49,7 +49,7 @@ struct Fields<'a> {
 
 impl<'a> Fields<'a> {
     /// None unless they give the same bytes again.
-    fn of(raw: &'a [u8], chain_id: u64) -> Option<Self> {
+    fn parse(raw: &'a [u8], chain_id: u64) -> Option<Self> {
         let kind = Some(*raw.first()?).filter(u8::is_ascii).unwrap_or(LEGACY);
         let ((prices, lists), typed) = (shape(kind)?, usize::from(kind != LEGACY));
         let PayloadView::List(items) = Header::decode_raw(&mut &raw[typed..]).ok()? else {
@@ -104,7 +104,7 @@ impl<'a> Fields<'a> {
 }
 
 pub(super) fn write(out: &mut Writer, functions: &mut Functions, raw: &[u8], chain_id: u64) {
-    let Some(mut fields) = Fields::of(raw, chain_id) else {
+    let Some(mut fields) = Fields::parse(raw, chain_id) else {
         out.bytes(Types, &[WHOLE]);
         return out.string(Rest, raw);
     };

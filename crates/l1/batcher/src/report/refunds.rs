@@ -198,7 +198,7 @@ impl Reading<'_> {
             .filter(|it| it.first().is_some_and(|first| first.height() == header.start_height));
         let blocks = blocks.ok_or(BatcherError::MissingBlock(header.start_height))?;
         let closings =
-            blocks.iter().filter_map(|block| Paid::of(self.ledger.fees(), block)?.closing);
+            blocks.iter().filter_map(|block| Paid::from_block(self.ledger.fees(), block)?.closing);
         Ok(closings.fold(0, |sum: u128, closing| sum.saturating_add(closing.kept)))
     }
 }

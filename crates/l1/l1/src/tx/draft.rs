@@ -47,7 +47,7 @@ impl Draft {
     }
 
     /// What a journaled transaction contains.
-    pub(super) fn of(row: &L1TxRow) -> Result<Self, TxError> {
+    pub(super) fn from_row(row: &L1TxRow) -> Result<Self, TxError> {
         let unreadable =
             |why: &str| TxError::Signing(format!("journaled transaction {}: {why}", row.hash));
         let envelope = decode(&row.raw).map_err(|error| unreadable(&error))?;
@@ -159,7 +159,7 @@ pub(crate) fn decode(raw: &Bytes) -> Result<TxEnvelope, String> {
 
 /// Whether a journaled transaction is this request; its blobs are, when their hashes are.
 pub(super) fn same_call(row: &L1TxRow, request: &TxRequest) -> Result<bool, TxError> {
-    let draft = Draft::of(row)?;
+    let draft = Draft::from_row(row)?;
     let journaled = draft.blobs.map(|blobs| blobs.versioned_hashes().collect::<Vec<_>>());
     let wanted = request.blobs.as_ref().map(|blobs| blobs.versioned_hashes());
     Ok((draft.to, draft.value) == (request.to, request.value)
@@ -171,5 +171,5 @@ pub(super) fn same_call(row: &L1TxRow, request: &TxRequest) -> Result<bool, TxEr
 /// other way round.
 pub(super) fn is_of_the_other_pool(slot: &[L1TxRow], request: &TxRequest) -> Result<bool, TxError> {
     let Some(last) = slot.last() else { return Ok(false) };
-    Ok(Draft::of(last)?.blobs.is_some() != request.blobs.is_some())
+    Ok(Draft::from_row(last)?.blobs.is_some() != request.blobs.is_some())
 }

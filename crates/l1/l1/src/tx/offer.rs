@@ -58,7 +58,7 @@ impl TxManager {
     pub(super) async fn fill_gap(&self, waiting: &[L1TxRow]) -> Result<Slot, TxError> {
         let Some(last) = waiting.last() else { return Ok(Slot::new()) };
         let nonce = self.inner.client.mined_nonce(self.address()).await?;
-        let draft = Draft { nonce, ..Draft::of(last)?.emptied(self.address()) };
+        let draft = Draft { nonce, ..Draft::from_row(last)?.emptied(self.address()) };
         Ok(vec![self.journal_and_offer(CANCEL, &draft).await?])
     }
 
@@ -101,7 +101,7 @@ impl TxManager {
     fn highest_fees(&self, slot: &[L1TxRow]) -> Result<Fees, TxError> {
         let mut highest = Fees { tip: 0, cap: 0, blob_cap: None };
         for row in slot {
-            let fees = Draft::of(row)?.fees;
+            let fees = Draft::from_row(row)?.fees;
             highest = Fees {
                 tip: highest.tip.max(fees.tip),
                 cap: highest.cap.max(fees.cap),
@@ -227,7 +227,7 @@ impl TxManager {
             Broadcast::Refused(reason) => {
                 self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
                 if may_concern_blob_form(reason)
-                    && let Some(sidecar) = Draft::of(row)?.blobs
+                    && let Some(sidecar) = Draft::from_row(row)?.blobs
                 {
                     let form =
                         if sidecar.is_eip4844() { BlobForm::Eip7594 } else { BlobForm::Eip4844 };
@@ -246,14 +246,14 @@ impl TxManager {
     /// that, rebroadcasts the last one, which may have been dropped.
     pub(super) async fn bump(&self, slot: &mut Slot, cause: Cause) -> Result<(), TxError> {
         let Some(last) = slot.last() else { return Ok(()) };
-        let (draft, purpose) = (Draft::of(last)?, last.purpose.clone());
+        let (draft, purpose) = (Draft::from_row(last)?, last.purpose.clone());
         self.replace(slot, &purpose, draft, cause).await
     }
 
     /// Replaces the transactions of a pending nonce with an empty transaction.
     pub(super) async fn cancel(&self, slot: &mut Slot) -> Result<(), TxError> {
         let Some(last) = slot.last() else { return Ok(()) };
-        let draft = Draft::of(last)?.emptied(self.address());
+        let draft = Draft::from_row(last)?.emptied(self.address());
         info!(nonce = draft.nonce, cancelled = %last.purpose, "cancelling an L1 transaction");
         self.replace(slot, CANCEL, draft, Cause::Late).await
     }

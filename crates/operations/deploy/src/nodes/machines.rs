@@ -15,6 +15,7 @@ use ande_execution::{EvmGenesis, ImportedState};
 use ande_primitives::NodeId;
 use ande_signing::keys::{ADMIN_TOKEN_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use ande_sync::GenesisStateFile;
+use ande_util::text_file::read_text;
 use eyre::{Context as _, Result, bail, ensure};
 use serde::Serialize;
 use serde_json::Value;
@@ -192,7 +193,7 @@ fn share_admin_token(machines: &[Machine]) -> Result<()> {
 /// Fails if a member would get new keys, or a node with data would get a different genesis.
 fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
     let dirs: Vec<_> = (1..=machines).map(|number| dir.join(format!("node-{number}"))).collect();
-    let configs = dirs.iter().filter_map(|dir| fs::read_to_string(dir.join(CONFIG_FILE)).ok());
+    let configs = dirs.iter().filter_map(|dir| read_text(&dir.join(CONFIG_FILE)).ok());
     let members = configs.map(|text| text.matches("node_id").count()).max().unwrap_or(0);
     for dir in dirs.iter().take(members) {
         for key in [VALIDATOR_KEY_FILE, NODE_KEY_FILE].map(|name| dir.join(name)) {
@@ -203,9 +204,9 @@ fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
                 key.display()
             );
         }
-        let before = fs::read_to_string(dir.join(GENESIS_FILE)).ok();
+        let before = read_text(&dir.join(GENESIS_FILE)).ok();
         ensure!(
-            !dir.join("data").exists() || before.is_none_or(|before| before == genesis),
+            !dir.join("data").exists() || before.is_none_or(|before| *before == genesis),
             "{} holds data of a chain with another genesis file: choose another --dir for a new \
              chain",
             dir.display()
@@ -217,7 +218,7 @@ fn keeps_its_chain(dir: &Path, machines: usize, genesis: &str) -> Result<()> {
 /// Returns the text and content of a genesis file. Rejects known risks if the chain is new.
 fn given(path: &Path, is_new: bool) -> Result<(String, EvmGenesis)> {
     let name = || path.display().to_string();
-    let text = ande_util::text_file::read_text(path).wrap_err_with(name)?;
+    let text = read_text(path).wrap_err_with(name)?;
     let genesis = EvmGenesis::of_new_chain(&text).wrap_err_with(name)?;
     if let Some(risk) = ande_preflight::genesis_risk(&genesis).filter(|_| is_new) {
         bail!("{}: {risk}", name());

@@ -192,7 +192,7 @@ pub(super) async fn validator(
     }
     let endpoint = plain(&view.rpcEndpoint);
     if let Err(error) =
-        ande_haproxy::Backend::of("own", &endpoint, None, ande_haproxy::Trust::Operator)
+        ande_haproxy::Backend::from_endpoint("own", &endpoint, None, ande_haproxy::Trust::Operator)
     {
         findings.fault(
             "endpoint-form",

@@ -132,7 +132,8 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
     match Genesis::read(config) {
         Ok(genesis) => {
             if let Genesis::Evm(genesis, _) = &genesis
-                && let Some(Err(error)) = GenesisStateFile::of(config, genesis).map(|it| it.check())
+                && let Some(Err(error)) =
+                    GenesisStateFile::locate(config, genesis).map(|it| it.check())
             {
                 let remedy = "only a first start and a rebuild of the state need that file";
                 findings.warning("genesis-state", whole(&error), remedy);

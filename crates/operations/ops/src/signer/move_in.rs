@@ -124,7 +124,7 @@ impl MoveIn {
             node.restart().await.wrap_err(unfinished)?;
         }
         let records = released_records(&configured, &now, &key).await.wrap_err(unfinished)?;
-        let bundle = KeyBundle { key: SecretKey::of(&key), records: records.export() };
+        let bundle = KeyBundle { key: SecretKey::from_key(&key), records: records.export() };
         match session.call(&now.domain(), Call::Import(bundle)).await.wrap_err(unfinished)? {
             Response::Done => drop(session),
             other => return Err(other.into_error()).wrap_err(unfinished),

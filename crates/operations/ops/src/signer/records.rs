@@ -22,7 +22,7 @@ impl Records {
         now: &NodeConfig,
         key: &ValidatorKey,
     ) -> Result<Self, GuardError> {
-        let GuardPaths { current, other, .. } = GuardPaths::of(now);
+        let GuardPaths { current, other, .. } = GuardPaths::from_config(now);
         let mut files = Vec::new();
         for path in [current, other].into_iter().filter(|path| path.exists()) {
             let open = |domain: Domain| {
@@ -51,7 +51,7 @@ impl Records {
 
 /// Checks that [`import`] can open or create the node's files.
 pub(super) fn check_import(configured: &NodeConfig, now: &NodeConfig, key: Address) -> Result<()> {
-    let GuardPaths { current, other, .. } = GuardPaths::of(now);
+    let GuardPaths { current, other, .. } = GuardPaths::from_config(now);
     inspect_guard(&current, key, &now.domain())?;
     if let Some(domain) = domains(configured).iter().find(|domain| **domain != now.domain()) {
         inspect_guard(&other, key, domain)?;
@@ -67,7 +67,7 @@ pub(super) async fn import(
     key: &ValidatorKey,
     exported: &[(B256, Bytes)],
 ) -> Result<()> {
-    let GuardPaths { current, other, .. } = GuardPaths::of(now);
+    let GuardPaths { current, other, .. } = GuardPaths::from_config(now);
     for (separator, records) in exported {
         let mut known = domains(configured).into_iter();
         let Some(domain) = known.find(|domain| domain.separator() == *separator) else { continue };

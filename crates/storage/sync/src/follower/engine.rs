@@ -3,7 +3,7 @@
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
 use ande_consensus_api::{
-    AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, SET_PATIENCE,
+    AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, SET_WAIT_NOTICE,
     StartHeight, Verdict, View,
 };
 use ande_primitives::Commit;
@@ -55,7 +55,7 @@ impl FollowEngine {
         loop {
             // Blocks cannot be verified without the validator set. The BFT engine then waits for
             // that set, or fails.
-            let limit = until.max(Instant::now() + SET_PATIENCE);
+            let limit = until.max(Instant::now() + SET_WAIT_NOTICE);
             let Ok(Ok(start)) = tokio::time::timeout_at(limit, app.start_height()).await else {
                 return Ok(());
             };
@@ -177,7 +177,7 @@ impl FollowEngine {
     async fn start(&mut self, app: &dyn Application) -> Result<StartHeight, EngineError> {
         loop {
             let mut start = app.start_height();
-            let asked = match tokio::time::timeout(SET_PATIENCE, &mut start).await {
+            let asked = match tokio::time::timeout(SET_WAIT_NOTICE, &mut start).await {
                 Ok(start) => start,
                 Err(_) => tokio::select! {
                     start = start => start,

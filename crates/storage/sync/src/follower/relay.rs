@@ -226,7 +226,7 @@ impl Relay {
                 }
                 Err(CallError::Server { code, message }) if REJECTION_CODES.contains(&code) => {
                     outcome = RelayFailure::Unavailable;
-                    rejections.push((weights.of(&validators[index]), message));
+                    rejections.push((weights.weight(&validators[index]), message));
                     if rejections.len() > 1 && is_rejected(&rejections) {
                         break;
                     }

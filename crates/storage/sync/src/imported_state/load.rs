@@ -44,7 +44,7 @@ impl GenesisStateFile {
 
     /// Returns the state file of a node, or `None` if its genesis imports no state.
     #[must_use]
-    pub fn of(config: &NodeConfig, genesis: &EvmGenesis) -> Option<Self> {
+    pub fn locate(config: &NodeConfig, genesis: &EvmGenesis) -> Option<Self> {
         let ExecutorConfig::Evm { genesis: path, .. } = &config.chain.executor else { return None };
         Self::beside(path, genesis)
     }

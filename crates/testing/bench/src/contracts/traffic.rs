@@ -112,7 +112,7 @@ impl Traffic {
     fn call(&self, index: usize) -> Result<Call> {
         let (user, contracts) = (self.user(index), &self.contracts);
         let (from, round) = (user.sender.key.address(), (index / self.users.len()) as u64);
-        let random = Random::of(from, round);
+        let random = Random::new(from, round);
         let tokens = |pool: usize| {
             let [first, second] = contracts.pools[pool];
             if random.coin() { [first, second] } else { [second, first] }
@@ -170,7 +170,7 @@ impl Traffic {
         nonce: u64,
     ) -> Result<abi::UserOperation> {
         let pack = |high: u128, low: u128| B256::from(U256::from(high) << 128 | U256::from(low));
-        let data = self.transfer(Random::of(account, nonce)).into();
+        let data = self.transfer(Random::new(account, nonce)).into();
         let execute = abi::executeCall { to: self.contracts.token, value: U256::ZERO, data };
         let mut operation = abi::UserOperation {
             sender: account,
@@ -213,7 +213,7 @@ impl User {
 struct Random(B256);
 
 impl Random {
-    fn of(account: Address, round: u64) -> Self {
+    fn new(account: Address, round: u64) -> Self {
         Self(keccak256((account, round).abi_encode()))
     }
 

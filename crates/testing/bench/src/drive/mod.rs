@@ -35,7 +35,7 @@ const LONGEST_WATCH_PAUSE: Duration = Duration::from_millis(50);
 /// Time between two looks at the memory.
 const MEMORY_EVERY: Duration = Duration::from_secs(5);
 /// The chain may take this long for what it has acknowledged.
-const PATIENCE: Duration = Duration::from_secs(60);
+const INCLUSION_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest wait for an answer about a lost transaction.
 const ANSWER_LIMIT: Duration = Duration::from_secs(10);
 
@@ -66,8 +66,8 @@ pub(crate) async fn drive(
 ) -> Result<Outcome> {
     let steps_before = StepTimes::read(&plan.ops_urls).await?;
     let before = Usage::of_all(&plan.pids)?;
-    let own_before = Usage::of(std::process::id())?.cpu;
-    let sent = Arc::new(Sent::of(transactions.len()));
+    let own_before = Usage::read(std::process::id())?.cpu;
+    let sent = Arc::new(Sent::new(transactions.len()));
     let watched = *plan.endpoints.first().ok_or_else(|| eyre!("no endpoint"))?;
     let mut watcher = Watcher::open(watched).await?;
     let mut found = Found::none_of(&transactions);
@@ -101,7 +101,7 @@ pub(crate) async fn drive(
             done??;
         }
         if deadline.is_none() && senders.is_empty() {
-            deadline = Some(Instant::now() + PATIENCE);
+            deadline = Some(Instant::now() + INCLUSION_TIMEOUT);
         }
         if let Some(deadline) = deadline {
             let acknowledged = sent.acknowledged.load(Ordering::Acquire);
@@ -127,7 +127,7 @@ pub(crate) async fn drive(
         tokio::time::sleep(watch_pause(plan.batch, plan.rate)).await;
     }
     let after = Usage::of_all(&plan.pids)?;
-    let own_after = Usage::of(std::process::id())?.cpu;
+    let own_after = Usage::read(std::process::id())?.cpu;
     latencies.sort_unstable();
     let sending = Duration::from_nanos(sent.last_answer.load(Ordering::Acquire));
     let acknowledged = sent.acknowledged.load(Ordering::Acquire);
@@ -144,7 +144,7 @@ pub(crate) async fn drive(
         stages: after.stages_since(&before),
         own_cpu: own_after.saturating_sub(own_before),
         memory: (before.memory, after.memory),
-        memory_growth: Growth::of(&memory),
+        memory_growth: Growth::from_samples(&memory),
         blocks: watcher.blocks,
     })
 }

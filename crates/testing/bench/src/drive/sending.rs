@@ -37,7 +37,7 @@ pub(super) struct Sent {
 
 impl Sent {
     /// Nothing of so many transactions.
-    pub(super) fn of(count: usize) -> Self {
+    pub(super) fn new(count: usize) -> Self {
         Self {
             next: AtomicUsize::default(),
             answers: Answers::none_to(count),

@@ -21,7 +21,7 @@ const HONEST: usize = 30;
 /// Pause of the honest client after a refusal.
 const RETRY: Duration = Duration::from_millis(50);
 /// Longest wait of the honest client for one block.
-const PATIENCE: Duration = Duration::from_secs(60);
+const INCLUSION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A client that sends its next transaction when the last one is in a block.
 pub(super) struct Honest {
@@ -72,7 +72,7 @@ impl Honest {
                 }
                 waited.refused += 1;
                 ensure!(
-                    start.elapsed() < PATIENCE,
+                    start.elapsed() < INCLUSION_TIMEOUT,
                     "the node rejected the honest client: {answer}"
                 );
                 tokio::time::sleep(RETRY).await;
@@ -83,7 +83,7 @@ impl Honest {
                     waited.latencies.push(seen.duration_since(start));
                     break;
                 }
-                ensure!(start.elapsed() < PATIENCE, "the honest client is in no block");
+                ensure!(start.elapsed() < INCLUSION_TIMEOUT, "the honest client is in no block");
                 tokio::time::sleep(WATCH_EVERY).await;
             }
         }

@@ -136,7 +136,7 @@ impl Cluster {
                 coordinator: self.deployment.coordinator,
                 sponsor,
             }),
-            bridge: BridgeContracts::of(&self.config.dir)?,
+            bridge: BridgeContracts::load(&self.config.dir)?,
             l2_chain_id: self.deployment.l2_chain_id,
             lb_rpc: self.lb_rpc(),
             lb_ws: self.lb_ws(),

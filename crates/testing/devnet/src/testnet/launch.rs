@@ -76,7 +76,7 @@ pub async fn launch_testnet(
         consensus: contracts.consensus,
         coordinator: contracts.coordinator,
         sponsor: local_sponsor()?,
-        bridge: BridgeContracts::of(dir)?,
+        bridge: BridgeContracts::load(dir)?,
         was_there,
     })
 }

@@ -123,7 +123,8 @@ fn separate_invocations_print_the_same_trace_for_the_same_seed() {
 
 #[test]
 fn shrinking_keeps_exactly_the_faults_that_cause_the_same_violation() {
-    let scenario = (0..).map(Scenario::of).find(|scenario| scenario.faults.len() > 5).unwrap();
+    let scenario =
+        (0..).map(Scenario::from_seed).find(|scenario| scenario.faults.len() > 5).unwrap();
     let violation = |invariant| Violation { invariant, at: 0, detail: String::new() };
     let ids = |scenario: &Scenario| Vec::from_iter(scenario.faults.iter().map(|fault| fault.id));
     let Ok((shortest, _)) = shrink(scenario, violation(Invariant::Locking), |shorter| {

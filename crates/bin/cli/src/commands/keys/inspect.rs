@@ -40,7 +40,7 @@ struct NodePublic {
 }
 
 impl ValidatorPublic {
-    fn of(key: &ValidatorKey) -> Self {
+    fn from_key(key: &ValidatorKey) -> Self {
         let point = key.signing_key().verifying_key().to_encoded_point(true);
         Self { address: key.address(), public_key: Bytes::copy_from_slice(point.as_bytes()) }
     }
@@ -66,11 +66,12 @@ pub(super) fn inspect(file: &Path, kind: Option<Kind>, password: &Password) -> R
     let text = ande_signing::keys::read_secret(file)?;
     if ande_signing::keys::is_keystore(&text) {
         ensure!(kind != Some(Kind::Node), "{} is a keystore, not a node key", file.display());
-        let validator = Some(ValidatorPublic::of(&password.open(file)?));
+        let validator = Some(ValidatorPublic::from_key(&password.open(file)?));
         return Ok(Inspected { file: file.into(), form: "keystore", validator, node: None });
     }
     let validator = || {
-        ande_signing::keys::parse_validator_key(&text, file).map(|key| ValidatorPublic::of(&key))
+        ande_signing::keys::parse_validator_key(&text, file)
+            .map(|key| ValidatorPublic::from_key(&key))
     };
     let node =
         || ande_signing::keys::parse_node_key(&text, file).map(|key| NodePublic { id: key.id() });

@@ -183,7 +183,7 @@ fn drop_failed_logs(root: &mut CallFrame) {
 
 impl<CTX: ContextTr<Journal: JournalExt>> Inspector<CTX> for CallRecorder {
     fn step(&mut self, interp: &mut Interpreter, context: &mut CTX) {
-        self.last_step = Step::of(interp);
+        self.last_step = Step::capture(interp);
         if self.last_step.opcode == SELFDESTRUCT {
             let from = interp.input.target_address;
             self.destruction = Some(CallFrame {

@@ -103,7 +103,7 @@ impl OpcodeWatcher {
         interp: &Interpreter,
         context: &mut impl ContextTr<Journal: JournalExt>,
     ) {
-        let opcode = Step::of(interp).opcode;
+        let opcode = Step::capture(interp).opcode;
         let previous = self.previous.replace((opcode, peek::address(interp, 0)));
         match previous.filter(|_| !matches!(opcode, op::RETURN | op::REVERT)) {
             // OP-051: checking whether an address has code is allowed.

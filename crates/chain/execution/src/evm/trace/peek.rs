@@ -19,7 +19,7 @@ pub(super) struct Step {
 }
 
 impl Step {
-    pub(super) fn of(interp: &Interpreter) -> Self {
+    pub(super) fn capture(interp: &Interpreter) -> Self {
         Self { opcode: interp.bytecode.opcode(), stack_len: interp.stack.len() }
     }
 

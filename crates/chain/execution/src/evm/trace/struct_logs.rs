@@ -101,7 +101,7 @@ impl<CTX: ContextTr<Journal: JournalExt>> Inspector<CTX> for StructLogger {
         let config = self.config;
         let is_full =
             config.limit.is_some_and(|limit| (1..=self.logs.len() as u64).contains(&limit));
-        self.step = (!is_full).then(|| Step::of(interp));
+        self.step = (!is_full).then(|| Step::capture(interp));
         let Some(step) = self.step else { return };
         let storage = config.is_storage_enabled().then(|| self.slots(interp, context));
         let words = || interp.memory.context_memory().chunks(32).map(B256::from_slice).collect();

@@ -15,7 +15,7 @@ pub(super) async fn reconcile<H: Host>(
 ) -> Result<Option<HighWater>, H::Error> {
     let logged = host.recover_wal(history.last_vote)?;
     let next = host.latest().next();
-    let state = WalState::of(history.high_water, logged, next, |height| host.era_of(height));
+    let state = WalState::new(history.high_water, logged, next, |height| host.era_of(height));
     if state == WalState::OfEndedEra {
         host.drop_candidates().await?;
     }

@@ -73,7 +73,7 @@ pub struct Validator {
 /// # Errors
 /// The text is not such an endpoint.
 pub fn parse_endpoint(text: &str) -> Result<Url> {
-    Backend::of("own", text, None, Trust::Operator)
+    Backend::from_endpoint("own", text, None, Trust::Operator)
         .map_err(|error| eyre::eyre!("{error}; use a URL such as http://node.example:8545"))?;
     Ok(text.parse()?)
 }

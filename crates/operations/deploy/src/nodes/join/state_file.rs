@@ -25,7 +25,7 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
 /// Copies the state file from beside the network file into `dir`, unless it is there already.
 pub(super) async fn fetch(source: &Source, config: &NodeConfig, dir: &Path) -> Result<()> {
     let Genesis::Evm(genesis, _) = Genesis::read(config)? else { return Ok(()) };
-    let needed = GenesisStateFile::of(config, &genesis).filter(|file| file.check().is_err());
+    let needed = GenesisStateFile::locate(config, &genesis).filter(|file| file.check().is_err());
     let Some(file) = needed else { return Ok(()) };
     match source {
         Source::File(path) => Ok(file.copy_from(&path.with_file_name(ImportedState::FILE))?),

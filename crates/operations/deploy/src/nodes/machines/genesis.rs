@@ -6,6 +6,7 @@ use alloy::primitives::Address;
 use ande_client::amount::wei;
 use ande_net::http_client::is_loopback;
 use ande_primitives::forks::Fork;
+use ande_util::text_file::read_text;
 use eyre::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
@@ -74,9 +75,8 @@ pub fn check_cluster_genesis(dir: &Path, options: &MachinesOptions) -> Result<()
     let first = dir.join("node-1");
     let existing = [first.as_path(), dir].map(genesis_file).into_iter().find(|file| file.exists());
     let Some(file) = options.genesis.clone().or(existing) else { bail!(REMEDY) };
-    let text =
-        ande_util::text_file::read_text(&file).wrap_err_with(|| file.display().to_string())?;
-    let is_kept = fs::read_to_string(genesis_file(&first)).is_ok_and(|kept| kept == *text);
+    let text = read_text(&file).wrap_err_with(|| file.display().to_string())?;
+    let is_kept = read_text(&genesis_file(&first)).is_ok_and(|kept| *kept == *text);
     if is_kept && listens_publicly(&first) {
         return Ok(());
     }
@@ -85,6 +85,6 @@ pub fn check_cluster_genesis(dir: &Path, options: &MachinesOptions) -> Result<()
 
 /// Returns whether a node's configuration has a listener on all addresses.
 fn listens_publicly(node: &Path) -> bool {
-    let config = fs::read_to_string(node.join(CONFIG_FILE)).unwrap_or_default();
+    let config = read_text(&node.join(CONFIG_FILE)).unwrap_or_default();
     ["\"0.0.0.0:", "\"[::]:"].iter().any(|listener| config.contains(listener))
 }

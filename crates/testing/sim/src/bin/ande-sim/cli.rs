@@ -81,9 +81,9 @@ fn campaign(options: &Options) -> io::Result<Report> {
     let (first, count) = options.seed.map_or((options.first, options.seeds.get()), |it| (it, 1));
     let mut waiting = (first..=first.saturating_add(count - 1)).flat_map(|seed| {
         let scenario = match &options.only {
-            Some(ids) => Scenario::of(seed).only(ids),
+            Some(ids) => Scenario::from_seed(seed).only(ids),
             None if options.fork => Scenario::fork(seed),
-            None => Scenario::of(seed),
+            None => Scenario::from_seed(seed),
         };
         iter::repeat_n(scenario, 1 + usize::from(options.twice))
     });

@@ -42,7 +42,7 @@ async fn start() -> Result<TestCluster> {
 }
 
 fn addresses(cluster: &TestCluster) -> Result<BridgeContracts> {
-    BridgeContracts::of(cluster.dir())?.wrap_err("no bridge")
+    BridgeContracts::load(cluster.dir())?.wrap_err("no bridge")
 }
 
 /// With the key of the bank, which has ether on both chains. For one transaction: its nonces may go back.

@@ -61,7 +61,7 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
 }
 
 fn bridge(cluster: &TestCluster) -> Result<AndeBridgeInstance<DynProvider>> {
-    let contracts = BridgeContracts::of(cluster.dir())?.wrap_err("no bridge")?;
+    let contracts = BridgeContracts::load(cluster.dir())?.wrap_err("no bridge")?;
     Ok(AndeBridgeInstance::new(contracts.bridge, cluster.l1()?))
 }
 

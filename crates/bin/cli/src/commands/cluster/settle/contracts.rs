@@ -51,7 +51,7 @@ impl Settle {
             let reasons: Vec<_> = obstacles.iter().map(|error| format!("{error:#}")).collect();
             ensure!(reasons.is_empty(), "{}", reasons.join("\n"));
         }
-        profile.deploy(&self.l1_rpc, owner, &plan, stake_owners).await
+        profile.deploy(&self.l1_rpc, owner, &plan, stake_owners, self.stake_token).await
     }
 
     /// Gives each unregistered member ether for posting, and its stake's owner what it needs to register.

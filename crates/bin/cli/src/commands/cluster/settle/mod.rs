@@ -70,6 +70,10 @@ pub(crate) struct Settle {
     #[arg(long, value_name = "ADDRESSES", value_delimiter = ',', value_parser = parse_address)]
     #[arg(requires = "owner_key")]
     stake_owners: Vec<Address>,
+    /// Existing ERC-20 token to stake instead of a new one. It must have 18 decimals, and must not
+    /// rebase or charge a fee. The owner key pays the stakes that their owners lack
+    #[arg(long, value_name = "ADDRESS", value_parser = parse_address, requires = "owner_key")]
+    stake_token: Option<Address>,
     /// Keystore of the account among --stake-owners that owns this member's stake
     #[arg(long, value_name = "FILE")]
     stake_keystore: Option<PathBuf>,
