@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 /// Returns each step of all traces of `model`, with a description for failure messages. The first
 /// step of a trace is the event `Create`. Quint runs first if the traces are missing or outdated.
 pub(crate) fn steps<T: DeserializeOwned>(model: &str) -> Vec<(T, String)> {
-    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../model");
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../model");
     let mut node = Command::new("node");
     let status = node.args(["check.mjs", "--if-outdated", model]).current_dir(&dir).status();
     assert!(status.unwrap().success(), "no traces of {model}: run `cargo xtask model --quick`");

@@ -173,7 +173,7 @@ async fn soak(
 mod tests {
     use super::*;
 
-    fn from_samples(memory: &[u64]) -> Soak {
+    fn soak(memory: &[u64]) -> Soak {
         let sample = |memory_mib: &u64| Sample {
             seconds: 0,
             transactions: 0,
@@ -188,8 +188,8 @@ mod tests {
 
     #[test]
     fn memory_and_data_have_their_own_verdicts() {
-        let said = of(&[10, 50, 100, 100, 150, 150]).to_string();
+        let said = soak(&[10, 50, 100, 100, 150, 150]).to_string();
         assert!(said.contains("memory is NOT flat") && said.contains("data is flat"), "{said}");
-        assert!(of(&[10, 50, 100, 100, 104, 104]).to_string().contains("memory is flat"));
+        assert!(soak(&[10, 50, 100, 100, 104, 104]).to_string().contains("memory is flat"));
     }
 }

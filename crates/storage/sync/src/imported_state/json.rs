@@ -116,8 +116,13 @@ impl<'r, 'p> Stream<'r, 'p> {
             Category::Syntax | Category::Data => error.to_string(),
         };
         let position = format!(" at line {} column {}", error.line(), error.column());
+        // After an error, the parser reads on to the next token. Column 0 is a line break.
+        let line = match error.is_syntax() {
+            true => error.line() as u64 - u64::from(error.column() == 0),
+            false => self.line(),
+        };
         let failure = self.failure.take();
-        failure.unwrap_or_else(|| DumpError::at(self.line(), problem.trim_end_matches(&position)))
+        failure.unwrap_or_else(|| DumpError::at(line, problem.trim_end_matches(&position)))
     }
 
     /// Reads the value of an account's member `name`.
@@ -134,7 +139,10 @@ impl<'r, 'p> Stream<'r, 'p> {
             }
             _ => match Members::setter(name) {
                 Some(setter) => match self.bounded(|| map.next_value::<Option<Box<RawValue>>>())? {
-                    Some(value) => members.set(name, setter, text(&value)).map_err(Error::custom),
+                    Some(value) => {
+                        let (line, set) = (self.line(), members.set(name, setter, text(&value)));
+                        self.call(|_| set.map_err(|problem| DumpError::at(line, problem)))
+                    }
                     None => Ok(()),
                 },
                 None => map.next_value().map(|IgnoredAny| ()),
