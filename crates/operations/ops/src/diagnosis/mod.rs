@@ -60,7 +60,7 @@ pub fn diagnose(nodes: &[Asked], tolerance_ms: u64) -> Diagnosis {
     } else {
         best.chain.heartbeat_ms.max(best.chain.block_time_ms)
     };
-    let age = answers.iter().map(|node| node.block_age_ms()).min().unwrap_or(0);
+    let age = head_age_ms(&answers, latest);
     let ahead = clocks::block_ahead(&answers);
     let stalled = age > due.saturating_add(tolerance_ms)
         || ahead.is_some()
@@ -89,6 +89,15 @@ pub fn diagnose(nodes: &[Asked], tolerance_ms: u64) -> Diagnosis {
         problems: reports::lines(&answers),
         differences,
     }
+}
+
+/// Returns the age of the newest block. A node that catches up receives that block late, so the
+/// node that received it first decides.
+fn head_age_ms(answers: &[&NodeStatus], latest: u64) -> u64 {
+    let by_timestamp = answers.iter().map(|node| node.timestamp_age_ms()).min().unwrap_or(0);
+    let at_head = answers.iter().filter(|node| node.chain.latest == latest);
+    let held = at_head.filter_map(|node| node.chain.since_block_ms).max();
+    by_timestamp.min(held.unwrap_or(u64::MAX))
 }
 
 fn no_answer(nodes: &[Asked]) -> Diagnosis {

@@ -80,6 +80,15 @@ fn expect(nodes: &[Asked], cause: Cause, words: &[&str]) {
 }
 
 #[test]
+fn a_node_that_catches_up_does_not_hide_a_stall() {
+    let nodes = nodes(|id, node| {
+        node["chain"]["since_block_ms"] = json!(if id == 1 { 2_000 } else { 60_000 });
+    });
+    let diagnosis = diagnose(&nodes, TOLERANCE_MS);
+    assert!(diagnosis.stalled, "{}", diagnosis.reason);
+}
+
+#[test]
 fn nobody_answers() {
     expect(
         &[silent(1), silent(2)],

@@ -201,11 +201,15 @@ impl NodeStatus {
     /// Age of the latest block by the node's own clock, or since it came if its timestamp is older;
     /// time since the node's start before the first one.
     pub fn block_age_ms(&self) -> u64 {
-        let age = match self.blocks.first() {
+        self.timestamp_age_ms().min(self.chain.since_block_ms.unwrap_or(u64::MAX))
+    }
+
+    /// Returns the age of the latest block's timestamp, or the uptime before the first block.
+    pub(crate) fn timestamp_age_ms(&self) -> u64 {
+        match self.blocks.first() {
             Some(block) => self.time_ms.saturating_sub(block.timestamp_ms),
             None => self.uptime_ms,
-        };
-        self.chain.since_block_ms.map_or(age, |since| since.min(age))
+        }
     }
 
     /// Takes each validator's endpoint, name and connection from the peer with its key. Nodes look

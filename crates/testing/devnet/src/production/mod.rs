@@ -55,7 +55,7 @@ impl Rehearsal {
     /// [`Voice::Error`], standard output gets only `rehearsal.json`, once the chain is ready.
     ///
     /// # Errors
-    /// A tool is missing, a step of the launch fails, or a process exits.
+    /// A tool is missing, a step of the launch fails, or L1 exits.
     pub async fn run(
         &self,
         port_offset: Option<u16>,

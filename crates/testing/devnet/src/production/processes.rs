@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use ande_client::{rpc::Rpc, wait::wait_until};
+use ande_client::{rpc::Rpc, text::note, wait::wait_until};
 use eyre::{Result, bail};
 use futures::future::join_all;
 
@@ -54,11 +54,20 @@ impl Processes {
         Ok(())
     }
 
-    /// Returns after `duration`, or with an error when a child exits.
+    /// Returns after `duration`, or with an error when L1 exits. A node may exit, so that an owner
+    /// can rehearse an outage.
     pub(super) async fn watch(&mut self, duration: Option<Duration>) -> Result<()> {
         let start = Instant::now();
         while duration.is_none_or(|duration| start.elapsed() < duration) {
-            self.check()?;
+            self.nodes.retain_mut(|node| {
+                let Some(status) = node.try_wait() else { return true };
+                note(&format!(
+                    "{} exited with {status}; the next run starts it again",
+                    node.name()
+                ));
+                false
+            });
+            self.l1.iter_mut().try_for_each(|l1| require_running(&mut l1.process))?;
             tokio::time::sleep(WATCH_INTERVAL).await;
         }
         Ok(())
@@ -75,12 +84,14 @@ impl Processes {
 
     fn check(&mut self) -> Result<()> {
         let l1 = self.l1.as_mut().map(|l1| &mut l1.process);
-        self.nodes.iter_mut().chain(l1).try_for_each(|process| match process.try_wait() {
-            Some(status) => {
-                bail!("{} exited with {status}:\n{}", process.name(), process.log_tail(10))
-            }
-            None => Ok(()),
-        })
+        self.nodes.iter_mut().chain(l1).try_for_each(require_running)
+    }
+}
+
+fn require_running(process: &mut Process) -> Result<()> {
+    match process.try_wait() {
+        Some(status) => bail!("{} exited with {status}:\n{}", process.name(), process.log_tail(10)),
+        None => Ok(()),
     }
 }
 

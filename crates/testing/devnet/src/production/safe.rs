@@ -136,6 +136,7 @@ impl Safe {
             self.address,
             layout.l1_rpc
         );
+        ensure!(!batch.transactions.is_empty(), "{} has no transactions", file.display());
         let packed = batch.transactions.into_iter().flat_map(|Call { to, value, data }| {
             let is_delegate_call = false;
             (is_delegate_call, to, value, U256::from(data.len()), data).abi_encode_packed()

@@ -8,7 +8,7 @@ use alloy::{
 };
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_devnet::{Account, Ports, cli_binary};
-use ande_testkit::{WrongClock, json_in, run_program_within};
+use ande_testkit::{WrongClock, json_in, run_program, run_program_within};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::time::timeout;
@@ -106,5 +106,16 @@ async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
     ensure!(node.block(1_u64).await? == Some(first_block), "another chain has begun");
     reaches(&l1, time).await?;
     transfer(&rehearsal, &node).await?;
+
+    // The chain outlives one validator.
+    let holder = ande_store::lock_holder(&rehearsal.join("nodes/validator-4/data"));
+    let pid = holder.as_deref().and_then(|it| it.strip_prefix("process ")).wrap_err("no node")?;
+    run_program(Path::new("kill"), &["-s", "KILL", pid], dir).await?;
+    let height = node.height().await?;
+    wait_until("the other validators make blocks", BUSY, async || {
+        transfer(&rehearsal, &node).await?;
+        Ok((node.height().await? > height + 1).then_some(()))
+    })
+    .await?;
     devnet.stop().await
 }
