@@ -228,6 +228,9 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
                 ensure!(set["era"] == era, "{set}");
             }
             verify_up_to(cluster, top).await?;
+            // A node that was killed before it gossiped a transaction has its only copy, and the
+            // next steps delete the data of both killed nodes.
+            cluster.wait_included(&report.acknowledged).await?;
             // Blocks of both eras, each proved by the validators of its own.
             restore_one(cluster, LATE).await?;
             replace_data(cluster).await?;
