@@ -26,6 +26,8 @@ pub(crate) const HOUR: Duration = Duration::from_secs(3_600);
 const VOID: u64 = 15;
 /// Not there while the era changes.
 const LATE: usize = 3;
+/// The node that starts from a state sync while the chain is halted.
+const WIPED: usize = 2;
 
 /// A transaction of an account that is no validator.
 pub(crate) async fn send(cluster: &TestCluster, to: &str, words: &[&str]) -> Result<()> {
@@ -165,7 +167,9 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
     TestCluster::start(Plan::default())
         .await?
         .observed(async |cluster| {
-            let load = cluster.load(10).await?;
+            // This node loses its disk during the halt, when the others have restarted and lost
+            // their copies of its newest transactions.
+            let load = cluster.load_without(Some(WIPED), 10).await?;
             let consensus = cluster.cluster().contracts().consensus.to_string();
             cluster.wait_batched(1, LIMIT).await?;
             cluster.fund_nodes(0).await?;
@@ -200,7 +204,7 @@ async fn halted_chain_goes_on_from_its_last_batch_after_a_relaunch() -> Result<(
             let void = exported["height"].as_u64().map(|top| top - tip.endHeight);
             ensure!(imported["height"] == tip.endHeight, "{imported}");
             ensure!(imported["void_blocks"].as_u64() == void, "{imported} of {exported}");
-            let _endpoint = begin_without_old_sets(cluster, 2).await?;
+            let _endpoint = begin_without_old_sets(cluster, WIPED).await?;
 
             cluster.pass_on_l1(HOUR * 72).await?;
             cluster.fund_nodes(100).await?;
