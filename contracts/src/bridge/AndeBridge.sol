@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {IERC5313} from "@openzeppelin/contracts/interfaces/IERC5313.sol";
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 import {Memory} from "@openzeppelin/contracts/utils/Memory.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
@@ -9,21 +10,20 @@ import {BitMaps} from "@openzeppelin/contracts/utils/structs/BitMaps.sol";
 
 import {FeeTooLow, NotLaunched, ParamOutOfBounds, TooEarly, Unauthorized} from "../consensus/AndeErrors.sol";
 import {BatchHeader} from "../consensus/AndeTypes.sol";
+import {Administered} from "../governance/Administered.sol";
+import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
 import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator.sol";
-import {IBridgeSuccessor} from "../interfaces/IBridgeSuccessor.sol";
 import {IExitable, IExitableBridge} from "../interfaces/IExitable.sol";
-import {RootClaim} from "../interfaces/IRootVerifier.sol";
-import {PartLib} from "../libraries/PartLib.sol";
-import {AndeAttesters, Committee} from "./AndeAttesters.sol";
+import {IRootVerifier, RootClaim} from "../interfaces/IRootVerifier.sol";
 import {AndeExit} from "./AndeExit.sol";
 import {AndeGate} from "./AndeGate.sol";
-import {BridgeGuard} from "./BridgeGuard.sol";
-import {DayLimit} from "./DayLimit.sol";
 import {Gateway} from "./Gateway.sol";
 import {
     AlreadyClaimed,
     BadMessage,
     BadProof,
+    BridgeEnded,
+    BridgeStruck,
     COURIER,
     CapReached,
     GATE,
@@ -33,86 +33,101 @@ import {
 } from "./Message.sol";
 import {RootRecords} from "./RootRecords.sol";
 
+/// @notice The parameters of a new bridge.
+/// @param consensus The consensus contract, which must have a coordinator.
+/// @param delay Seconds between `record` and `claim`, in which the guardian can strike the record. At most 7 days.
+/// @param cap The balance in wei above which deposits are rejected.
+/// @param capsTokens Whether a token can be deposited only up to a cap that the owner sets for it.
+/// @param tokenFactory Address at which `AndeTokenFactory` will be deployed. The bridge only publishes it.
+struct BridgeTerms {
+    address consensus;
+    uint64 delay;
+    uint256 cap;
+    bool capsTokens;
+    address tokenFactory;
+}
+
 /// @title AndeBridge
-/// @notice The L1 end of the bridge. It holds the ether that circulates on the rollup.
+/// @notice The L1 end of the bridge, behind `AndeBridgeProxy`. It holds the ether that circulates on the rollup.
 /// @dev A root pays only if the coordinator accepted its batch, the verifier accepted the root, and the guardian did not
 ///      strike it within the delay. If roots stop, anyone can `end` the bridge, and holders leave through `AndeExit`.
-contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGuard {
+contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     using BitMaps for BitMaps.BitMap;
 
     /// @dev Indices of fields in an execution header.
     uint256 internal constant STATE_ROOT = 3;
-    uint256 internal constant TIMESTAMP = 11;
     uint256 internal constant MIX_HASH = 13;
-    /// @dev Age of the newest ready record's block at which anyone can end the bridge.
-    uint256 internal constant END_AFTER = 30 days;
-    /// @dev Leaves most of `END_AFTER` for halts and pauses.
+    /// @dev Age of the newest ready record's batch at which anyone can end the bridge. Every repair takes far less.
+    uint256 internal constant END_AFTER = 90 days;
     uint256 internal constant MAX_DELAY = 7 days;
     /// @dev The coordinator names the fee, and the owner can replace the coordinator, which could otherwise take a whole
     ///      deposit as its fee. The standard queue charges this much when 6,336 entries wait.
     uint256 internal constant MAX_FEE = 0.01 ether;
 
-    uint64 internal immutable DELAY;
-    uint64 internal immutable L2_CHAIN_ID;
-    AndeExit private immutable EXIT;
-    address private immutable TOKEN_FACTORY;
-
+    IAndeConsensus private _consensus;
     /// @notice Number of the next message to the rollup.
     uint64 public sent;
+    /// @inheritdoc IExitableBridge
+    bool public hasEnded;
+    bool private _capsTokens;
+    uint64 private _l2ChainId;
+    uint64 private _delay;
     uint64 private _firstSentAt;
-    /// @notice The deposit cap, in wei per whole staked token.
-    uint256 public weiPerToken;
+    /// @notice The time of the strike that holds, or 0.
+    uint64 public struckAt;
+    /// @notice The verifier that must accept each new record.
+    IRootVerifier public verifier;
+    /// @notice The contract through which holders leave once the bridge has ended.
+    AndeExit public exit;
+    /// @notice The `AndeTokenFactory` of this bridge.
+    address public tokenFactory;
+    /// @notice The balance in wei above which deposits are rejected.
+    uint256 public cap;
     /// @notice Hash chain over the first `count` messages to the rollup. The gate's `arrivedHash` must equal it, so a
     ///         coordinator cannot invent or drop a deposit without the attesters noticing.
     mapping(uint64 count => bytes32) public sentHash;
     /// @notice Whether the message of the rollup with this leaf has taken effect.
     mapping(bytes32 leaf => bool) public claimedLeaf;
     BitMaps.BitMap private _claimedNumbers;
+    mapping(address token => uint256) private _tokenCaps;
 
     /// @notice A message to the rollup was queued as forced queue entry `entry`.
     event Sent(uint64 indexed number, address indexed from, address indexed to, uint256 amount, uint64 entry);
     /// @notice A root was recorded, and pays from `readyAt` on.
     event Recorded(uint64 indexed batchIndex, bytes32 root, uint64 readyAt);
-    /// @notice The guardian removed the record of this batch and all later ones.
+    /// @notice The guardian stopped records and deposits, and removed the unready records from this batch on.
     event Struck(uint64 indexed batchIndex);
-    /// @notice A message of the rollup took effect. `Paid` shows how much the daily limit allowed.
+    /// @notice The guardian lifted the strike.
+    event Lifted();
+    /// @notice A message of the rollup took effect.
     event Claimed(uint64 indexed number, address indexed to, uint256 amount);
-    /// @notice The owner changed the deposit cap.
-    event WeiPerTokenSet(uint256 value);
+    /// @notice The owner changed the deposit cap of a token, or that of ether if `token` is zero.
+    event CapSet(address indexed token, uint256 cap);
     /// @notice The bridge ended. Exits are proven against the state after block `height`.
     event Ended(uint64 height, bytes32 stateRoot);
-    /// @notice The successor took over, or received ether that arrived later.
-    event Moved(address indexed successor, uint256 amount);
 
-    /// @param consensus The consensus contract, which must have a coordinator.
-    /// @param delay Seconds between `record` and `claim`, in which the guardian can strike the record. At most 7 days.
-    /// @param weiPerToken_ The deposit cap, in wei per whole staked token.
-    /// @param attesters The first attester committee.
-    /// @param tokenFactory_ Address at which `AndeTokenFactory` will be deployed. The bridge only publishes it.
-    constructor(
-        address consensus,
-        uint64 delay,
-        uint256 weiPerToken_,
-        Committee memory attesters,
-        address tokenFactory_
-    ) DayLimit(10 ether) BridgeGuard(consensus, new AndeAttesters(attesters)) {
-        require(delay != 0 && delay <= MAX_DELAY, ParamOutOfBounds("delay", 1, MAX_DELAY));
-        (DELAY, L2_CHAIN_ID, weiPerToken) = (delay, _coordinator().l2ChainId(), weiPerToken_);
-        EXIT = AndeExit(PartLib.make(bytes.concat(type(AndeExit).creationCode, abi.encode(this, consensus))));
-        TOKEN_FACTORY = tokenFactory_;
+    /// @notice Initializes the proxy's storage. The proxy's constructor calls it.
+    /// @param terms The bridge's parameters.
+    /// @param verifier_ The attester committee.
+    /// @param exit_ The exit contract.
+    function initialize(BridgeTerms calldata terms, IRootVerifier verifier_, AndeExit exit_) external initializer {
+        require(terms.delay != 0 && terms.delay <= MAX_DELAY, ParamOutOfBounds("delay", 1, MAX_DELAY));
+        (_consensus, _delay, cap) = (IAndeConsensus(terms.consensus), terms.delay, terms.cap);
+        (_capsTokens, tokenFactory, verifier, exit) = (terms.capsTokens, terms.tokenFactory, verifier_, exit_);
+        _l2ChainId = _coordinator().l2ChainId();
+        emit CapSet(address(0), terms.cap);
     }
 
     // To the rollup -------------------------------------------------------------------------------
 
     /// @notice Sends the value, less `fee()`, to an account on the rollup.
-    /// @param to The recipient. If it rejects the ether, the deposit waits at the gate for `retry`.
+    /// @param to The recipient. If it rejects the ether, the gate sends it back as a withdrawal to the caller.
     /// @return number The message's number.
     function deposit(address to) external payable returns (uint64 number) {
-        _requireOpen();
         require(to != address(0) && to != GATE && to != COURIER, BadMessage());
-        (uint256 price, uint256 most) = (fee(), cap());
+        uint256 price = fee();
         require(msg.value > price, FeeTooLow(price + 1));
-        require(address(this).balance - price <= most, CapReached(most));
+        require(address(this).balance - price <= cap, CapReached(cap));
         return _send(price, to, msg.value - price, "");
     }
 
@@ -124,17 +139,21 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
         price = Math.min(price, MAX_FEE);
     }
 
-    /// @notice The balance above which deposits are rejected. Reverts before the launch and while the chain is halted.
-    function cap() public view returns (uint256) {
-        return Math.saturatingMul(weiPerToken, CONSENSUS.quorumContext(CONSENSUS.currentEpoch()).totalWeight);
+    /// @notice The balance of a token's pair above which deposits are rejected, in the token's smallest unit.
+    /// @param token The token on L1.
+    function tokenCap(address token) external view returns (uint256) {
+        return _capsTokens ? _tokenCaps[token] : type(uint256).max;
     }
 
-    /// @notice Changes the deposit cap, which affects only deposits of ether. Only the owner may call.
-    /// @param value The cap, in wei per whole staked token.
-    function setWeiPerToken(uint256 value) external {
-        _requireOwner();
-        weiPerToken = value;
-        emit WeiPerTokenSet(value);
+    /// @notice Changes a deposit cap. Only the owner may call. No cap limits withdrawals.
+    /// @param token A token on L1, or zero for ether. A bridge that does not cap tokens accepts only zero.
+    /// @param value The cap, in wei or in the token's smallest unit.
+    function setCap(address token, uint256 value) external {
+        require(msg.sender == IERC5313(address(_consensus)).owner(), Unauthorized(msg.sender));
+        require(token == address(0) || _capsTokens, ParamOutOfBounds("token", 0, 0));
+        if (token == address(0)) cap = value;
+        else _tokenCaps[token] = value;
+        emit CapSet(token, value);
     }
 
     // From the rollup -----------------------------------------------------------------------------
@@ -147,7 +166,9 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
     /// @param executionHeader The RLP-encoded execution header of that block.
     function record(BatchHeader calldata batch, bytes calldata consensusHeader, bytes memory executionHeader) external {
         _requireOpen();
-        _requireValidators();
+        // Before the launch the owner can swap coordinators without notice. A sent message implies an earlier launch, which
+        // keeps records possible during a halt.
+        require(sent != 0 || _consensus.launched(), NotLaunched());
         (uint64 index, bytes32 batchHash) = (batch.batchIndex, keccak256(abi.encode(batch)));
         bool isNext = index > _newest().batchIndex && index <= type(uint48).max;
         require(isNext && _coordinator().batchHash(index) == batchHash, UnknownRoot(index));
@@ -157,42 +178,41 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
 
         Entry memory entry = _entryOf(batch, RLP.decodeList(executionHeader));
         RootClaim memory roots = RootClaim(batchHash, entry.stateRoot, entry.root);
-        require(verifier().accepts(_newest().stateRoot, roots), NotAttested(index));
-        _append(entry);
+        require(verifier.accepts(_newest().stateRoot, roots), NotAttested(index));
+        _append(entry, _coordinator().tip().batchIndex);
         emit Recorded(index, entry.root, entry.readyAt);
     }
 
-    /// @notice Removes a record that is not ready yet, and all later ones. Only the guardian may call, at any time.
-    /// @dev Anyone can record the batch again, which restarts the delay. If the guardian strikes every record, the bridge
-    ///      can be ended at the last record that became ready.
-    /// @param batchIndex Batch of the oldest record to remove.
+    /// @notice Stops records and messages to the rollup until `lift`. Only the guardian may call, at any time.
+    /// @dev Ready records go on paying. If nobody lifts the strike, the bridge can be ended at the last of them.
+    /// @param batchIndex The records of this batch and all later ones are removed, unless they are ready. With 0, every
+    ///        record that is not ready is removed.
     function strike(uint64 batchIndex) external {
         _requireGuardian();
-        _removeFrom(batchIndex);
+        _removeUnreadyFrom(batchIndex);
+        if (struckAt == 0) struckAt = uint64(block.timestamp);
         emit Struck(batchIndex);
     }
 
-    /// @notice Lets a message of the rollup take effect, once. Anyone may call, also after the bridge has ended.
-    /// @dev If the recipient reverts, so does the claim, and it can be repeated. Ether above the daily limit is `owed`.
+    /// @notice Lifts the strike. Only the guardian may call. Anyone can then record the removed roots again.
+    function lift() external {
+        _requireGuardian();
+        struckAt = 0;
+        emit Lifted();
+    }
+
+    /// @notice Lets a message of the rollup take effect, once. Anyone may call, also during a strike and after
+    ///         the end.
+    /// @dev If the recipient reverts, so does the claim, and it can be repeated.
     /// @param message The message, as the gate's `Sent` event shows it.
     /// @param batchIndex Batch of a ready record whose root contains the message.
     /// @param proof Result of the gate's `prove` for that record's height.
     function claim(Message calldata message, uint64 batchIndex, bytes32[] calldata proof) external {
-        _requireNotPaused();
-        _requireNotMoved();
         Entry storage recorded = _recordOf(batchIndex);
         require(recorded.readyAt != 0, UnknownRoot(batchIndex));
         require(block.timestamp >= recorded.readyAt, TooEarly(recorded.readyAt));
         require(message.isIn(recorded.root, proof), BadProof());
         _execute(message);
-    }
-
-    /// @notice Applies today's limit to the debts, and pays an account its `collectable` amount. Anyone may call.
-    /// @dev Debts stay payable after the bridge has ended or moved.
-    /// @param to The creditor.
-    function collect(address to) external {
-        _requireNotPaused();
-        _pay(to, 0);
     }
 
     /// @notice Whether a message of the rollup with this number has taken effect.
@@ -205,46 +225,37 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
     /// @notice The values that nodes read in every poll.
     /// @return consensus The consensus contract.
     /// @return delay Seconds between `record` and `claim`.
-    /// @return pauseEnd End of the last pause.
+    /// @return strikeTime The time of the strike that holds, or 0.
     /// @return lastRecorded Batch of the newest record, or 0.
-    function state() external view returns (address consensus, uint64 delay, uint64 pauseEnd, uint64 lastRecorded) {
-        return (address(CONSENSUS), DELAY, pausedUntil, _newest().batchIndex);
-    }
-
-    /// @notice The `AndeTokenFactory` of this bridge.
-    function tokenFactory() external view returns (address) {
-        return TOKEN_FACTORY;
+    function state() external view returns (address consensus, uint64 delay, uint64 strikeTime, uint64 lastRecorded) {
+        return (address(_consensus), _delay, struckAt, _newest().batchIndex);
     }
 
     /// @inheritdoc Gateway
     function otherChainId() public view override returns (uint64) {
-        return L2_CHAIN_ID;
+        return _l2ChainId;
     }
 
     // The end -------------------------------------------------------------------------------------
 
-    /// @notice Ends the bridge permanently, from `endsAt()` on. Anyone may call, also during a pause.
-    /// @dev No deposit, record, pause or successor follows, and the daily limit is lifted. Records that are not ready are
-    ///      removed. Everything that happened on the rollup after `exitState()` is disregarded.
+    /// @notice Ends the bridge permanently, from `endsAt()` on. Anyone may call, also during a strike.
+    /// @dev No deposit or record follows. Records that are not ready are removed, and everything that happened on the rollup
+    ///      after `exitState()` is disregarded.
     function end() external {
+        require(!hasEnded, BridgeEnded());
         uint256 due = endsAt();
         require(due != 0 && block.timestamp >= due, TooEarly(due));
-        _markEnded();
-        _removeUnready();
+        hasEnded = true;
+        _removeUnreadyFrom(0);
         emit Ended(_newest().height, _newest().stateRoot);
-        EXIT.open(_newest().stateRoot);
+        exit.open(_newest().stateRoot);
     }
 
     /// @notice The time from which anyone can `end` the bridge, or 0 if it has never sent a message.
-    /// @dev The 30 days count from the *block* of the newest ready record. Otherwise attesters or a coordinator could keep
-    ///      the bridge open by letting one old batch through each month, and never reach a new withdrawal.
+    /// @dev The 90 days count from the *batch* of the newest ready record. Otherwise attesters could keep the bridge open
+    ///      by letting one old batch through each month, and never reach a new withdrawal.
     function endsAt() public view returns (uint256) {
-        return sent == 0 ? 0 : Math.max(_firstSentAt, _lastReady().blockTime) + END_AFTER;
-    }
-
-    /// @notice The contract through which holders leave once the bridge has ended.
-    function exit() external view returns (AndeExit) {
-        return EXIT;
+        return sent == 0 ? 0 : Math.max(_firstSentAt, _lastReady().acceptedAfter) + END_AFTER;
     }
 
     /// @inheritdoc IExitable
@@ -259,54 +270,15 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
         _execute(message);
     }
 
-    // The successor -------------------------------------------------------------------------------
-
-    /// @notice Hands over to the successor once its notice has ended, with all ether that is not owed. Anyone may call.
-    /// @dev If the successor rejects the ether, nothing changes and the bridge stays open.
-    function move() external {
-        if (!hasMoved) _markMoved();
-        uint256 amount = Math.saturatingSub(address(this).balance, totalOwed());
-        emit Moved(successor, amount);
-        Address.sendValue(payable(successor), amount);
-    }
-
-    /// @notice Sends a message to the rollup without locking ether. Only the successor may call, after the takeover.
-    /// @dev The value is the forced queue's fee.
-    /// @param to The recipient.
-    /// @param amount Wei that the gate pays. It must be 0 if and only if there is a payload.
-    /// @param payload Data of at most 8,192 bytes.
-    /// @return number The message's number.
-    function relay(address to, uint256 amount, bytes calldata payload) external payable returns (uint64 number) {
-        _requireSuccessor();
-        require((amount == 0) != (payload.length == 0) && payload.length <= MAX_PAYLOAD, BadMessage());
-        return _send(msg.value, to, amount, payload);
-    }
-
-    /// @notice Delivers data as a message of the rollup, without proof. Only the successor may call, after the takeover.
-    /// @dev This is how locked tokens leave after a takeover. The successor must prevent replays.
-    /// @param message The message.
-    function handOn(Message calldata message) external {
-        _requireSuccessor();
-        _handData(message);
-    }
-
     // ---------------------------------------------------------------------------------------------
 
     function _sendData(address to, bytes calldata payload) internal override returns (uint64) {
-        if (!hasMoved || !IBridgeSuccessor(successor).forwardsMessages()) _requireOpen();
-        require(CONSENSUS.launched(), NotLaunched());
         return _send(msg.value, to, 0, payload);
     }
 
-    function _held() internal view override returns (uint256) {
-        return address(this).balance;
-    }
-
-    function _isUnlimited() internal view override returns (bool) {
-        return hasEnded;
-    }
-
     function _send(uint256 price, address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
+        _requireOpen();
+        require(_consensus.launched(), NotLaunched());
         number = sent++;
         if (number == 0) _firstSentAt = uint64(block.timestamp);
         bytes memory input = abi.encodeCall(AndeGate.deliver, (Message(number, msg.sender, to, amount, payload)));
@@ -323,8 +295,8 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
             batchIndex: uint48(batch.batchIndex),
             height: batch.endHeight,
             era: batch.era,
-            readyAt: uint48(block.timestamp + DELAY),
-            blockTime: uint48(Math.min(RLP.readUint256(fields[TIMESTAMP]), block.timestamp))
+            readyAt: uint48(block.timestamp + _delay),
+            acceptedAfter: 0
         });
     }
 
@@ -335,27 +307,23 @@ contract AndeBridge is IExitableBridge, Gateway, DayLimit, RootRecords, BridgeGu
         _claimedNumbers.set(message.number);
         emit Claimed(message.number, message.to, message.amount);
         if (message.amount == 0) _handData(message);
-        else _pay(message.to, message.amount);
+        else Address.sendValue(payable(message.to), message.amount);
     }
 
-    function _pay(address to, uint256 amount) private {
-        uint256 paid = _grant(to, amount);
-        if (paid != 0) Address.sendValue(payable(to), paid);
+    function _requireOpen() private view {
+        require(!hasEnded, BridgeEnded());
+        require(struckAt == 0, BridgeStruck(struckAt));
     }
 
-    /// @dev Before the launch the owner can swap coordinators without notice. A sent message implies an earlier launch,
-    ///      which keeps records possible during a halt.
-    function _requireValidators() private view {
-        require(sent != 0 || CONSENSUS.launched(), NotLaunched());
-        (uint256 count, uint256 least) = (CONSENSUS.getActiveValidatorsCount(), CONSENSUS.config().minValidators);
-        require(count >= least, ParamOutOfBounds("minValidators", least, count));
+    function _requireGuardian() private view {
+        require(msg.sender == _consensus.guardian(), Unauthorized(msg.sender));
     }
 
     function _requireExit() private view {
-        require(msg.sender == address(EXIT), Unauthorized(msg.sender));
+        require(msg.sender == address(exit), Unauthorized(msg.sender));
     }
 
     function _coordinator() private view returns (IAndeSequencerCoordinator) {
-        return IAndeSequencerCoordinator(CONSENSUS.coordinator());
+        return IAndeSequencerCoordinator(_consensus.coordinator());
     }
 }

@@ -14,8 +14,9 @@ import {MessageTree} from "./MessageTree.sol";
 contract AndeGate is Gateway {
     using MessageTree for MessageTree.Tree;
 
-    /// @dev Kept back to remember a message whose recipient burns all gas.
-    uint256 internal constant RESERVED_GAS = 80_000;
+    /// @dev Kept back to remember a message whose recipient burns all gas. It covers a new storage slot at the prices of
+    ///      EIP-8037.
+    uint256 internal constant RESERVED_GAS = 160_000;
 
     /// @notice `AndeBridge` on the settlement chain. Slot 0, filled by the genesis.
     // slither-disable-next-line constable-states,uninitialized-state
@@ -36,9 +37,15 @@ contract AndeGate is Gateway {
     /// @notice Block of each message sent.
     uint64[] public sentIn;
     MessageTree.Tree private _tree;
+    /// @notice The L1 account that receives an account's funds if the bridge ends. Slot 7, which `AndeExit` reads.
+    mapping(address account => address) public exitRecipient;
 
     event Received(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bool delivered);
     event Sent(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bytes payload);
+    /// @notice The deposit `number` goes back to its sender as the withdrawal `withdrawal`.
+    event SentBack(uint64 indexed number, uint64 indexed withdrawal);
+    /// @notice An account named its exit recipient, or removed it.
+    event ExitRecipientSet(address indexed account, address indexed recipient);
 
     /// @notice A message of the settlement chain arrives. Never reverts for anything that a recipient does.
     function deliver(Message calldata message) external {
@@ -51,15 +58,34 @@ contract AndeGate is Gateway {
             waiting[message.number] = message.leaf();
             ++undelivered;
             emit Received(message.number, message.from, message.to, message.amount, false);
+            // This fails for data, and if the recipient has burnt too much gas. The message then waits.
+            try this.sendBack(message) {} catch {}
         }
     }
 
     /// @notice Tries a message again that its recipient refused. Anyone, with any gas.
     function retry(Message calldata message) external {
-        require(waiting[message.number] == message.leaf(), NotDelivered());
-        delete waiting[message.number];
-        --undelivered;
+        _stopWaiting(message);
         this.hand(message);
+    }
+
+    /// @notice Turns a waiting deposit of ether into a withdrawal to its sender. Anyone may call.
+    /// @param message The deposit.
+    /// @return number The withdrawal's number.
+    function sendBack(Message calldata message) external returns (uint64 number) {
+        require(message.amount != 0, BadMessage());
+        _stopWaiting(message);
+        number = _send(address(this), message.from, message.amount, "");
+        emit SentBack(message.number, number);
+    }
+
+    /// @notice Names the L1 account that receives the caller's ether, WETH and tokens if the bridge ends. A contract has no
+    ///         other exit.
+    /// @param recipient An account on L1 that can receive ether, or zero to name none.
+    function setExitRecipient(address recipient) external {
+        require(recipient != bridge, BadMessage());
+        exitRecipient[msg.sender] = recipient;
+        emit ExitRecipientSet(msg.sender, recipient);
     }
 
     /// @dev A call of its own: nothing stays of what a recipient did before a wrong answer.
@@ -73,7 +99,7 @@ contract AndeGate is Gateway {
     /// @notice Sends ether to an account of the settlement chain.
     function withdraw(address to) external payable returns (uint64 number) {
         require(msg.value != 0 && to != address(0) && to != bridge, BadMessage());
-        return _send(to, msg.value, "");
+        return _send(msg.sender, to, msg.value, "");
     }
 
     /// @notice Number of the next message to the settlement chain.
@@ -101,15 +127,21 @@ contract AndeGate is Gateway {
 
     function _sendData(address to, bytes calldata payload) internal override returns (uint64) {
         require(msg.value == 0, BadMessage());
-        return _send(to, 0, payload);
+        return _send(msg.sender, to, 0, payload);
     }
 
-    function _send(address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
+    function _stopWaiting(Message calldata message) private {
+        require(waiting[message.number] == message.leaf(), NotDelivered());
+        delete waiting[message.number];
+        --undelivered;
+    }
+
+    function _send(address from, address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
         number = sent();
         require(number < 2 ** DEPTH - 1, BadMessage());
         sentIn.push(uint64(block.number));
-        root = _tree.push(number, Message(number, msg.sender, to, amount, payload).leaf());
-        emit Sent(number, msg.sender, to, amount, payload);
+        root = _tree.push(number, Message(number, from, to, amount, payload).leaf());
+        emit Sent(number, from, to, amount, payload);
     }
 
     function _sentBefore(uint64 height) private view returns (uint256 low) {

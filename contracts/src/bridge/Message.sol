@@ -39,8 +39,8 @@ error AlreadyClaimed(uint64 number);
 error BadProof();
 error UnknownRoot(uint64 batchIndex);
 error CapReached(uint256 cap);
-error BridgePaused(uint64 until);
-error BridgeMoved(address successor);
+/// @notice The guardian has stopped records and deposits.
+error BridgeStruck(uint64 since);
 /// @notice The bridge has ended. Funds leave through `AndeExit`.
 error BridgeEnded();
 /// @notice The bridge has not ended.

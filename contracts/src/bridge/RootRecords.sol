@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {UnknownRoot} from "./Message.sol";
-
 /// @notice A recorded root, as `records` returns it.
 /// @param root Root of the messages that the rollup sent before the batch's last block.
 /// @param batchIndex Index of the batch.
@@ -21,9 +19,9 @@ struct Record {
 
 /// @title RootRecords
 /// @notice The bridge's list of recorded roots, in ascending order of batch index and of the time at which they are ready.
-/// @dev Removing any number of the newest records costs constant gas, so a flood of records cannot prevent it.
+/// @dev Removing any number of the newest records takes one binary search, so a flood of records cannot prevent it.
 abstract contract RootRecords {
-    /// @dev A record as it is stored. `blockTime` is the last block's timestamp, but at most the time of recording.
+    /// @dev A record as it is stored. L1 accepted its batch no earlier than `acceptedAfter`.
     struct Entry {
         bytes32 root;
         bytes32 stateRoot;
@@ -31,7 +29,7 @@ abstract contract RootRecords {
         uint64 height;
         uint32 era;
         uint48 readyAt;
-        uint48 blockTime;
+        uint48 acceptedAfter;
     }
 
     uint256 private constant PAGE = 256;
@@ -40,6 +38,10 @@ abstract contract RootRecords {
     mapping(uint256 position => Entry) private _entries;
     mapping(uint64 batchIndex => uint256) private _positions;
     uint256 private _count;
+    /// @dev The coordinator does not store when it accepted each batch, and a block's timestamp is its signers' choice. So a
+    ///      record notes the coordinator's newest batch and the time: all later batches were accepted after that time.
+    uint64 private _notedBatch;
+    uint48 private _notedAt;
 
     /// @notice The records from one batch backwards, up to and including the first that is ready, and at most 256.
     /// @param batchIndex Batch of the first record to return. The result is empty if that batch has no record.
@@ -62,20 +64,21 @@ abstract contract RootRecords {
         return (entry.height, entry.stateRoot);
     }
 
-    function _append(Entry memory entry) internal {
+    /// @dev `tipBatch` is the newest batch that the coordinator has accepted.
+    function _append(Entry memory entry, uint64 tipBatch) internal {
+        if (entry.batchIndex > _notedBatch) {
+            entry.acceptedAfter = _notedAt;
+            (_notedBatch, _notedAt) = (tipBatch, uint48(block.timestamp));
+        } else {
+            entry.acceptedAfter = _newest().acceptedAfter;
+        }
         _entries[++_count] = entry;
         _positions[entry.batchIndex] = _count;
     }
 
-    /// @dev Removes the record of a batch and all later ones. Reverts unless that record exists and is not ready.
-    function _removeFrom(uint64 batchIndex) internal {
-        uint256 position = _positionOf(batchIndex);
-        require(_entries[position].readyAt > block.timestamp, UnknownRoot(batchIndex));
-        _count = position - 1;
-    }
-
-    function _removeUnready() internal {
-        _count = _lastReadyPosition();
+    /// @dev Removes the records of this batch and all later ones, except those that are ready.
+    function _removeUnreadyFrom(uint64 batchIndex) internal {
+        _count = _lastPosition(batchIndex);
     }
 
     /// @dev The record of a batch, or the empty entry.
@@ -96,11 +99,17 @@ abstract contract RootRecords {
         if (position > _count || _entries[position].batchIndex != batchIndex) return 0;
     }
 
-    function _lastReadyPosition() private view returns (uint256 low) {
+    function _lastReadyPosition() private view returns (uint256) {
+        return _lastPosition(0);
+    }
+
+    /// @dev Position of the newest record that is ready, or whose batch is below `batchIndex`.
+    function _lastPosition(uint64 batchIndex) private view returns (uint256 low) {
         uint256 high = _count;
         while (low < high) {
             uint256 middle = (low + high + 1) / 2;
-            if (_entries[middle].readyAt <= block.timestamp) low = middle;
+            Entry storage entry = _entries[middle];
+            if (entry.readyAt <= block.timestamp || entry.batchIndex < batchIndex) low = middle;
             else high = middle - 1;
         }
     }

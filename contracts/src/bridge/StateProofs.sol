@@ -5,8 +5,7 @@ import {Memory} from "@openzeppelin/contracts/utils/Memory.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 import {TrieProof} from "@openzeppelin/contracts/utils/cryptography/TrieProof.sol";
 
-import {Unauthorized} from "../consensus/AndeErrors.sol";
-import {BadProof, COURIER} from "./Message.sol";
+import {BadProof} from "./Message.sol";
 
 /// @title StateProofs
 /// @notice Reads accounts and storage of the rollup from the proofs of `eth_getProof`, including proofs of absence.
@@ -21,6 +20,7 @@ abstract contract StateProofs {
 
     /// @dev An account that does not exist has zero in all fields.
     struct Account {
+        uint256 nonce;
         uint256 balance;
         bytes32 storageRoot;
         bool hasCode;
@@ -43,19 +43,6 @@ abstract contract StateProofs {
         );
     }
 
-    /// @dev Reads an account that may be paid at the same address on L1, and reverts for any other. Somebody else may
-    ///      control the L1 address of a contract, so an account with code must show that it has a key, as an EIP-7702
-    ///      account does, by sending the transaction. The bridge system account has a public key and unbacked ether.
-    function _holder(bytes32 stateRoot, address who, bytes[] calldata proof)
-        internal
-        view
-        returns (Account memory account)
-    {
-        account = _account(stateRoot, who, proof);
-        // slither-disable-next-line tx-origin
-        require(who != COURIER && (!account.hasCode || (who == msg.sender && who == tx.origin)), Unauthorized(who));
-    }
-
     /// @dev Reads a storage slot of a contract.
     function _slot(bytes32 stateRoot, address who, bytes32 slot, SlotProof calldata proof)
         internal
@@ -68,7 +55,7 @@ abstract contract StateProofs {
     }
 
     function _account(bytes32 stateRoot, address who, bytes[] calldata proof)
-        private
+        internal
         view
         returns (Account memory account)
     {
@@ -76,7 +63,7 @@ abstract contract StateProofs {
         if (value.length == 0) return account;
         Memory.Slice[] memory fields = RLP.decodeList(value);
         bool hasCode = RLP.readBytes32(fields[3]) != keccak256("");
-        return Account(RLP.readUint256(fields[1]), RLP.readBytes32(fields[2]), hasCode);
+        return Account(RLP.readUint256(fields[0]), RLP.readUint256(fields[1]), RLP.readBytes32(fields[2]), hasCode);
     }
 
     /// @dev Returns nothing for an absent key. A root of zero stands for an empty trie. `TrieProof` decodes a node only

@@ -40,7 +40,7 @@ contract AndeConsensus is AndeConsensusBase {
                 reporterShareBps: 500,
                 downtimeSlashBps2: 10,
                 downtimeSlashBps3: 100,
-                slashSink: 0x000000000000000000000000000000000000dEaD
+                slashSink: ConfigLib.BURN
             }),
             ConfigLib.testnetFloors(),
             new AndeToken(msg.sender, INITIAL_SUPPLY),

@@ -44,14 +44,14 @@ contract AndeConsensusMainnet is AndeConsensusBase {
                 autoLaunch: false,
                 evidenceWindow: 14 days,
                 unbondingDelay: 21 days,
-                haltTimeout: 7 days,
+                haltTimeout: 5 days,
                 jailDuration: 1,
                 baseSlashBps: 500,
                 correlationFactor: 3,
                 reporterShareBps: 500,
                 downtimeSlashBps2: 10,
                 downtimeSlashBps3: 100,
-                slashSink: 0x000000000000000000000000000000000000dEaD
+                slashSink: ConfigLib.BURN
             }),
             ConfigLib.mainnetFloors(),
             IERC20(token),

@@ -68,7 +68,7 @@ struct ConsensusConfig {
     /// Without effect: absence costs turns to propose and no stake. They are kept so that callers go on working.
     uint16 downtimeSlashBps2;
     uint16 downtimeSlashBps3;
-    /// Receiver of slashed stake.
+    /// Always 0x…dEaD: slashed stake is burnt.
     address slashSink;
 }
 

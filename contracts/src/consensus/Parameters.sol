@@ -103,7 +103,6 @@ abstract contract Parameters is OwnerSlots, ConfigStore, IAndeConsensusExtension
         if (key == "reporterShareBps") return ConfigLib.REPORTER_SHARE_WORD;
         if (key == "downtimeSlashBps2") return ConfigLib.DOWNTIME_SLASH_2_WORD;
         if (key == "downtimeSlashBps3") return ConfigLib.DOWNTIME_SLASH_3_WORD;
-        if (key == "slashSink") return ConfigLib.SLASH_SINK_WORD;
         revert ParamOutOfBounds(key, 1, 0);
     }
 }

@@ -81,9 +81,8 @@ abstract contract Slashing is CandidateList, IAndeSlashing {
     function sweepSlashed() external nonReentrant returns (uint256 amount) {
         amount = _sinkOwed;
         _sinkOwed = 0;
-        address sink = address(uint160(_configWord(ConfigLib.SLASH_SINK_WORD)));
-        emit SlashedSwept(sink, amount);
-        _pay(sink, amount);
+        emit SlashedSwept(ConfigLib.BURN, amount);
+        _pay(ConfigLib.BURN, amount);
     }
 
     /// @inheritdoc IAndeSlashing

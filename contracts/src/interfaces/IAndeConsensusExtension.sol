@@ -52,7 +52,7 @@ interface IAndeConsensusExtension is IAndeConsensusEvents {
     /// @param key Name of a field of ConsensusConfig as bytes32: timeoutBlocks, mode, minValidators, maxValidators,
     ///            minStake, maxWeightBps, quorum (quorumNum << 16 | quorumDen), evidenceWindow, unbondingDelay (can only grow),
     ///            haltTimeout, jailDuration, baseSlashBps, correlationFactor, reporterShareBps, downtimeSlashBps2,
-    ///            downtimeSlashBps3, slashSink.
+    ///            downtimeSlashBps3.
     ///            The sizes of windows and epochs cannot be changed after the launch. The quorum is two
     ///            thirds. Only from the rules for nodes of one operator, while registration is permissioned, can it
     ///            become a half, and the mode another one. maxValidators can only grow, and maxWeightBps can only grow or

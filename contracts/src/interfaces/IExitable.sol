@@ -6,15 +6,18 @@ import {Message} from "../bridge/Message.sol";
 /// @title IExitable
 /// @notice A contract that holds funds which `AndeExit` pays out: `AndeBridge` or an `AndeTokenBridge`.
 interface IExitable {
-    /// @notice Pays funds without delay or daily limit. Only the exit contract may call.
+    /// @notice Pays funds without delay. Only the exit contract may call.
     /// @param to The recipient.
     /// @param amount The amount in wei or in the token's smallest unit. The call reverts if the contract holds less.
     function release(address to, uint256 amount) external;
 }
 
 /// @title IExitableBridge
-/// @notice The functions of `AndeBridge` that `AndeExit` calls.
+/// @notice The functions of `AndeBridge` that `AndeExit` and `AndeAdmin` call.
 interface IExitableBridge is IExitable {
+    /// @notice Whether the bridge has ended, so that funds leave through `exit()`.
+    function hasEnded() external view returns (bool);
+
     /// @notice Lets a message take effect that the exit contract has found in the final state. Only that contract may call.
     /// @param message The message. The call reverts if it has been claimed.
     function releaseMessage(Message calldata message) external;

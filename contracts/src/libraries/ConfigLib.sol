@@ -23,8 +23,9 @@ library ConfigLib {
     uint256 internal constant REPORTER_SHARE_WORD = 20;
     uint256 internal constant DOWNTIME_SLASH_2_WORD = 21;
     uint256 internal constant DOWNTIME_SLASH_3_WORD = 22;
-    uint256 internal constant SLASH_SINK_WORD = 23;
 
+    /// @dev Slashed stake goes here. Any other recipient would gain from an offence of its own pool.
+    address internal constant BURN = 0x000000000000000000000000000000000000dEaD;
     uint256 internal constant BPS = 10_000;
     /// @dev Width of a certificate bitmap.
     uint256 internal constant MAX_SET = 256;
@@ -87,7 +88,7 @@ library ConfigLib {
         _in("reporterShareBps", c.reporterShareBps, 0, MAX_REPORTER_SHARE);
         _in("downtimeSlashBps2", c.downtimeSlashBps2, 0, BPS);
         _in("downtimeSlashBps3", c.downtimeSlashBps3, c.downtimeSlashBps2, BPS);
-        _in("slashSink", uint160(c.slashSink), 1, type(uint160).max);
+        _in("slashSink", uint160(c.slashSink), uint160(BURN), uint160(BURN));
     }
 
     /// @notice Reverts when registration is open and weights are capped: a party that splits its stake over many seats would

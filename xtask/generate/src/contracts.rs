@@ -36,7 +36,7 @@ const GAS_PAGE: &str = "contracts/GAS.md";
 const PROFILE_DIR: &str = "contracts/snapshots/abi";
 
 /// The contracts that the node deploys or calls, with their sources below `src`.
-const CONTRACTS: [(&str, &str); 21] = [
+const CONTRACTS: [(&str, &str); 22] = [
     ("AndeToken", "token/AndeToken.sol"),
     ("AndeConsensus", "consensus/AndeConsensus.sol"),
     ("AndeSequencerCoordinator", "consensus/AndeSequencerCoordinator.sol"),
@@ -50,7 +50,8 @@ const CONTRACTS: [(&str, &str); 21] = [
     ("AndeGate", "bridge/AndeGate.sol"),
     ("AndeTokenBridge", "bridge/AndeTokenBridge.sol"),
     ("AndeTokenGate", "bridge/AndeTokenGate.sol"),
-    ("AndeLastState", "bridge/AndeLastState.sol"),
+    ("AndeAdmin", "governance/AndeAdmin.sol"),
+    ("AndeBridgeProxy", "bridge/AndeBridgeProxy.sol"),
     ("AndeRewards", "rewards/AndeRewards.sol"),
     ("AndePool", "pools/AndePool.sol"),
     ("AndePoolFactory", "pools/AndePoolFactory.sol"),

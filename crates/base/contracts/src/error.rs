@@ -82,10 +82,13 @@ mod sol_errors {
             error CapReached(uint256 cap);
             error BridgePaused(uint64 until);
             error BridgeMoved(address successor);
+            error BridgeStruck(uint64 since);
             error BridgeEnded();
             error BridgeNotEnded();
             error NotAttested(uint64 batchIndex);
             error AlreadyExited();
+            error ProposalNotOpen(uint64 id);
+            error ProposalNotApproved(uint64 id);
 
             error WrongStage(uint8 stage);
             error StakeTokenChanged(address current);
@@ -218,9 +221,12 @@ impl core::fmt::Display for ContractError {
             Self::BadMessage(_) => f.write_str("the bridge message is invalid: check its recipient, amount and payload"),
             Self::AlreadyClaimed(e) => write!(f, "message {} was claimed already", e.number),
             Self::UnknownRoot(e) => write!(f, "batch {} has no root for the bridge, or no new one", e.batchIndex),
-            Self::CapReached(e) => write!(f, "the bridge holds at most {} wei; deposit less", e.cap),
+            Self::CapReached(e) => write!(f, "the deposit cap of this asset is {} in its smallest unit; deposit less, or ask the chain's owner to raise it with `ande owner cap`", e.cap),
             Self::BridgePaused(e) => write!(f, "the guardian paused the bridge until {}", e.until),
             Self::BridgeMoved(e) => write!(f, "the bridge has handed over to {}", e.successor),
+            Self::BridgeStruck(_) => f.write_str("the guardian has stopped deposits and records; see `ande bridge status`"),
+            Self::ProposalNotOpen(e) => write!(f, "proposal {} is not open; see `ande proposal show`", e.id),
+            Self::ProposalNotApproved(e) => write!(f, "proposal {} lacks an approval; see `ande proposal show`", e.id),
             Self::BridgeEnded(_) => f.write_str("the bridge has ended; withdraw your funds with `ande bridge exit`"),
             Self::BridgeNotEnded(_) => f.write_str("the bridge has not ended; use `ande bridge withdraw`"),
             Self::NotAttested(e) => write!(f, "too few attesters have signed the root of batch {}", e.batchIndex),

@@ -16,14 +16,15 @@ mod create2;
 mod error;
 
 pub use bindings::{
+    admin::AndeAdmin,
     attesters::AndeAttesters,
     bridge::AndeBridge,
+    bridge_proxy::AndeBridgeProxy,
     consensus::{self, AndeConsensus},
     coordinator::{self, AndeSequencerCoordinator},
     exit::AndeExit,
     forks::{self, AndeForks},
     gate::AndeGate,
-    last_state::AndeLastState,
     payloads::{self, PayloadLog},
     pool::AndePool,
     pool_factory::AndePoolFactory,

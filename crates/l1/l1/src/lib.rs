@@ -106,8 +106,8 @@ pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;
 pub use compat::{
-    BridgeCapabilities, ConsensusCapabilities, recovery_end, token_bridge_queues_debts,
-    trace_submissions,
+    BridgeCapabilities, ConsensusCapabilities, LimitedBridge, recovery_end,
+    token_bridge_queues_debts, trace_submissions,
 };
 pub use config::{Finality, L1Config};
 pub use coordinators::Coordinators;

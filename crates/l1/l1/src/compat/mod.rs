@@ -6,14 +6,16 @@
 //! | Release | Consensus contract | Coordinator | Bridge |
 //! |---|---|---|---|
 //! | v0.1.0 | 0.1 | Emits no `BatchRelayed`, and has no recovery. | None. |
-//! | v0.2.0 | 0.2 or 0.3 | Has no recovery. | Has none of the [`BridgeCapabilities`]. |
-//! | v0.3.0 | 0.4 | Has no recovery. | Has all capabilities. |
+//! | v0.2.0 | 0.2 or 0.3 | Has no recovery. | Has no verifier and no exit either. |
+//! | v0.3.0 | 0.4 | Has no recovery. | Has no admin and no exit recipients. |
+//!
+//! The bridges of v0.2.0 and v0.3.0 also have the functions of [`LimitedBridge`].
 
 mod bridge;
 mod consensus;
 mod coordinator;
 
-pub use bridge::{BridgeCapabilities, token_bridge_queues_debts};
+pub use bridge::{BridgeCapabilities, LimitedBridge, token_bridge_queues_debts};
 pub use consensus::ConsensusCapabilities;
 pub(crate) use consensus::check_version;
 pub use coordinator::{recovery_end, trace_submissions};

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: MIT OR Apache-2.0
+pragma solidity ^0.8.28;
+
+import {IERC5313} from "@openzeppelin/contracts/interfaces/IERC5313.sol";
+import {Address} from "@openzeppelin/contracts/utils/Address.sol";
+
+import {AndeAttesters, Committee} from "../bridge/AndeAttesters.sol";
+import {ParamOutOfBounds, TooEarly, Unauthorized} from "../consensus/AndeErrors.sol";
+import {ValidatorView} from "../consensus/AndeTypes.sol";
+import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
+import {IExitableBridge} from "../interfaces/IExitable.sol";
+import {AndeProxy} from "./AndeProxy.sol";
+
+/// @title AndeAdmin
+/// @notice Upgrades the bridge's contracts, replaces the attester committee, and pays out what no proof assigns.
+/// @dev The owner proposes calls. They take effect after 2 days if the validators and the attesters approve, and after 14
+///      days if one of the two approves and the other has not vetoed. No party acts alone. A vote reads only the contract of
+///      the voter's party, so two parties can repair the contract of the third.
+contract AndeAdmin {
+    /// @notice The parties that vote on the owner's proposals.
+    enum Party {
+        Validators,
+        Attesters
+    }
+
+    /// @notice The vote of one account.
+    enum Vote {
+        None,
+        Approve,
+        Veto
+    }
+
+    /// @notice A call that this contract makes.
+    struct Call {
+        address target;
+        bytes data;
+    }
+
+    /// @notice A proposal.
+    /// @param id Its number, from 1.
+    /// @param proposedAt The time of the proposal.
+    /// @param validatorsApproved Whether more than two thirds of the stake have approved.
+    /// @param attestersApproved Whether the attesters' threshold has approved.
+    /// @param calls The calls, which succeed or fail together.
+    struct Proposal {
+        uint64 id;
+        uint64 proposedAt;
+        bool validatorsApproved;
+        bool attestersApproved;
+        Call[] calls;
+    }
+
+    uint256 private constant UNANIMOUS_DELAY = 2 days;
+    /// @dev The time that a party has for its veto before it counts as absent.
+    uint256 private constant ABSENCE_DELAY = 14 days;
+    uint256 private constant LIFETIME = 30 days;
+    uint256 private constant MAX_CALLS = 16;
+
+    IAndeConsensus private immutable CONSENSUS;
+    IExitableBridge private immutable BRIDGE;
+    AndeAttesters private immutable ATTESTERS;
+
+    /// @notice Number of proposals so far. Only the last one can be open.
+    uint64 public proposalCount;
+    /// @notice The last vote of an account on a proposal. It counts while the account is a member of that party.
+    mapping(uint64 id => mapping(Party party => mapping(address voter => Vote))) public voteOf;
+    mapping(uint64 id => Proposal) private _proposals;
+
+    /// @notice The owner made a proposal, which replaces any earlier one.
+    event Proposed(uint64 indexed id, Call[] calls);
+    /// @notice An account voted.
+    event Voted(uint64 indexed id, Party indexed party, address indexed voter, Vote vote);
+    /// @notice A party approved the proposal.
+    event Approved(uint64 indexed id, Party indexed party);
+    /// @notice A party vetoed the proposal, which ends it.
+    event Vetoed(uint64 indexed id, Party indexed party);
+    /// @notice The owner withdrew the proposal.
+    event Withdrawn(uint64 indexed id);
+    /// @notice The proposal's calls were made.
+    event Executed(uint64 indexed id);
+
+    /// @notice The proposal does not exist, or was replaced, withdrawn, vetoed or executed, or has lapsed.
+    error ProposalNotOpen(uint64 id);
+    /// @notice The proposal lacks an approval that it needs.
+    error ProposalNotApproved(uint64 id);
+
+    /// @dev The caller is the bridge's proxy.
+    /// @param consensus The consensus contract, which names the owner and the validators.
+    /// @param attestersCode The implementation of `AndeAttesters`.
+    /// @param committee The first attester committee.
+    constructor(address consensus, address attestersCode, Committee memory committee) {
+        (CONSENSUS, BRIDGE) = (IAndeConsensus(consensus), IExitableBridge(msg.sender));
+        bytes memory initializer = abi.encodeCall(AndeAttesters.initialize, (committee));
+        ATTESTERS = AndeAttesters(address(new AndeProxy(address(this), attestersCode, initializer)));
+    }
+
+    /// @notice Proposes calls, in place of the open proposal. Only the owner may call.
+    /// @param calls Between 1 and 16 calls.
+    /// @return id The proposal's number.
+    function propose(Call[] calldata calls) external returns (uint64 id) {
+        _requireOwner();
+        require(calls.length != 0 && calls.length <= MAX_CALLS, ParamOutOfBounds("calls", 1, MAX_CALLS));
+        id = ++proposalCount;
+        Proposal storage proposal = _proposals[id];
+        (proposal.id, proposal.proposedAt) = (id, uint64(block.timestamp));
+        for (uint256 i = 0; i < calls.length; ++i) {
+            proposal.calls.push(calls[i]);
+        }
+        emit Proposed(id, calls);
+    }
+
+    /// @notice Withdraws the open proposal. Only the owner may call.
+    /// @param id The proposal's number.
+    function withdraw(uint64 id) external {
+        _requireOwner();
+        _open(id).proposedAt = 0;
+        emit Withdrawn(id);
+    }
+
+    /// @notice Votes on the open proposal, in place of the caller's earlier vote. No strike, pause or halt prevents it.
+    /// @dev The vote that completes a party's approval or veto also applies it. An approval stays until a veto.
+    /// @param id The proposal's number.
+    /// @param party The caller's party. A validator votes with its owner's account, or else with its voting key.
+    /// @param choice The vote.
+    function vote(uint64 id, Party party, Vote choice) external {
+        Proposal storage proposal = _open(id);
+        voteOf[id][party][msg.sender] = choice;
+        (bool isMember, uint256 count, uint256 needed) = _tally(id, party, choice);
+        require(isMember, Unauthorized(msg.sender));
+        emit Voted(id, party, msg.sender, choice);
+        if (count < needed || choice == Vote.None) return;
+        if (choice == Vote.Veto) {
+            proposal.proposedAt = 0;
+            emit Vetoed(id, party);
+            return;
+        }
+        if (party == Party.Validators) proposal.validatorsApproved = true;
+        else proposal.attestersApproved = true;
+        emit Approved(id, party);
+    }
+
+    /// @notice Makes the calls of the open proposal, from `dueAt` on. Anyone may call.
+    /// @param id The proposal's number.
+    function execute(uint64 id) external {
+        Proposal storage proposal = _open(id);
+        uint256 due = _dueAt(proposal);
+        require(due != 0, ProposalNotApproved(id));
+        require(block.timestamp >= due, TooEarly(due));
+        proposal.proposedAt = 0;
+        emit Executed(id);
+        for (uint256 i = 0; i < proposal.calls.length; ++i) {
+            // slither-disable-next-line unused-return
+            Address.functionCall(proposal.calls[i].target, proposal.calls[i].data);
+        }
+    }
+
+    /// @notice The open proposal. All results are zero without one.
+    /// @return proposal The proposal.
+    /// @return dueAt The time from which it can be executed with its present approvals, or 0 if they do not suffice.
+    /// @return lapsesAt The time from which it can no longer be executed.
+    function openProposal() external view returns (Proposal memory proposal, uint256 dueAt, uint256 lapsesAt) {
+        Proposal storage last = _proposals[proposalCount];
+        if (_isOpen(last)) return (last, _dueAt(last), last.proposedAt + LIFETIME);
+    }
+
+    /// @notice Counts the votes of a party's present members.
+    /// @param id The proposal's number.
+    /// @param party The party.
+    /// @param choice The kind of votes to count.
+    /// @return count Their stake in whole tokens, or their number for the attesters.
+    /// @return needed The count from which the party has decided.
+    function tally(uint64 id, Party party, Vote choice) external view returns (uint256 count, uint256 needed) {
+        (, count, needed) = _tally(id, party, choice);
+    }
+
+    /// @notice The proxy of the attester committee.
+    function attesters() external view returns (AndeAttesters) {
+        return ATTESTERS;
+    }
+
+    /// @dev After the end nobody has a reason to stay, and the owner can relaunch the chain with validators of its own. The
+    ///      attesters' silence is then no longer enough.
+    function _dueAt(Proposal storage proposal) private view returns (uint256) {
+        (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
+        if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
+        return byAttesters || (byValidators && !BRIDGE.hasEnded()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+    }
+
+    function _tally(uint64 id, Party party, Vote choice)
+        private
+        view
+        returns (bool isMember, uint256 count, uint256 needed)
+    {
+        mapping(address voter => Vote) storage votes = voteOf[id][party];
+        if (party == Party.Validators) return _tallyValidators(votes, choice);
+        Committee memory committee = ATTESTERS.committee();
+        for (uint256 i = 0; i < committee.keys.length; ++i) {
+            isMember = isMember || committee.keys[i] == msg.sender;
+            if (votes[committee.keys[i]] == choice) ++count;
+        }
+        needed = committee.threshold;
+    }
+
+    /// @dev The members are those of the running epoch's set, or the candidates during a halt.
+    function _tallyValidators(mapping(address voter => Vote) storage votes, Vote choice)
+        private
+        view
+        returns (bool isMember, uint256 count, uint256 needed)
+    {
+        (address[] memory signers, uint256 total) = (CONSENSUS.getActiveValidators(), 0);
+        for (uint256 i = 0; i < signers.length; ++i) {
+            ValidatorView memory member = CONSENSUS.getValidator(CONSENSUS.idOfSigner(signers[i]));
+            isMember = isMember || member.owner == msg.sender || member.signer == msg.sender;
+            total += member.weight;
+            if (votes[votes[member.owner] == Vote.None ? member.signer : member.owner] == choice) {
+                count += member.weight;
+            }
+        }
+        needed = total * 2 / 3 + 1;
+    }
+
+    function _open(uint64 id) private view returns (Proposal storage proposal) {
+        proposal = _proposals[id];
+        require(id == proposalCount && _isOpen(proposal), ProposalNotOpen(id));
+    }
+
+    function _isOpen(Proposal storage proposal) private view returns (bool) {
+        return proposal.proposedAt != 0 && block.timestamp < proposal.proposedAt + LIFETIME;
+    }
+
+    function _requireOwner() private view {
+        require(msg.sender == IERC5313(address(CONSENSUS)).owner(), Unauthorized(msg.sender));
+    }
+}
