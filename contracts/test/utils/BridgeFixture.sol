@@ -1,16 +1,21 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {IERC20Metadata} from "@openzeppelin/contracts/token/ERC20/extensions/IERC20Metadata.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 
 import {AndeAttesters, Committee} from "../../src/bridge/AndeAttesters.sol";
-import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
+import {AndeBridge, BridgeTerms} from "../../src/bridge/AndeBridge.sol";
+import {AndeBridgeProxy, BridgeCode} from "../../src/bridge/AndeBridgeProxy.sol";
+import {AndeExit} from "../../src/bridge/AndeExit.sol";
 import {AndeGate} from "../../src/bridge/AndeGate.sol";
 import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
+import {AndeTokenFactory} from "../../src/bridge/AndeTokenFactory.sol";
 import {AndeTokenGate} from "../../src/bridge/AndeTokenGate.sol";
 import {COURIER, GATE, Message} from "../../src/bridge/Message.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
+import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {IAndeForcedInclusion} from "../../src/interfaces/IAndeForcedInclusion.sol";
 import {RootClaim} from "../../src/interfaces/IRootVerifier.sol";
 import {DutiesFixture} from "./DutiesFixture.sol";
@@ -24,6 +29,7 @@ abstract contract BridgeFixture is DutiesFixture {
     address internal constant INSIDE = address(0x1111);
     address internal constant OUTSIDE = address(0x2222);
     uint256 internal constant RESERVE = 1e27;
+    uint256 internal constant CAP = 4000 ether;
     /// @dev What the courier's transaction has left after paying for the longest input.
     uint256 internal constant COURIER_GAS = 840_000;
 
@@ -38,9 +44,12 @@ abstract contract BridgeFixture is DutiesFixture {
         RootClaim roots;
     }
 
+    BridgeCode internal bridgeCode;
     AndeBridge internal bridge;
+    AndeAdmin internal admin;
     AndeAttesters internal attesters;
     AndeGate internal gate = AndeGate(GATE);
+    AndeTokenFactory internal tokenFactory;
     AndeTokenBridge internal tokenBridge;
     AndeTokenGate internal tokenGate;
     /// @dev Entries of the bridge, and messages of the gate.
@@ -57,14 +66,32 @@ abstract contract BridgeFixture is DutiesFixture {
     function committee() internal pure returns (Committee memory members) {
         members = Committee(new address[](3), new string[](3), 2);
         for (uint256 i = 0; i < 3; ++i) {
-            (members.keys[i], members.endpoints[i]) = (VM.addr(key(FIRST_ATTESTER + i)), ENDPOINT);
+            (members.keys[i], members.endpoints[i]) = (attester(i), ENDPOINT);
         }
     }
 
+    /// @notice The address of an attester's key. Indices from 3 on are keys outside the first committee.
+    function attester(uint256 index) internal pure returns (address) {
+        return VM.addr(key(FIRST_ATTESTER + index));
+    }
+
+    function bridgeTerms() internal view returns (BridgeTerms memory) {
+        return BridgeTerms(address(consensus), DAY, CAP, false, address(0));
+    }
+
+    function newBridge(BridgeTerms memory terms, Committee memory members) internal returns (AndeBridge) {
+        return AndeBridge(address(new AndeBridgeProxy(bridgeCode, terms, members)));
+    }
+
     function addBridge() internal {
+        addBridge(bridgeTerms());
+    }
+
+    function addBridge(BridgeTerms memory terms) internal {
         consensus.setGuardian(GUARDIAN);
-        bridge = new AndeBridge(address(consensus), DAY, 1 ether, committee(), address(0));
-        attesters = AndeAttesters(address(bridge.verifier()));
+        bridgeCode = BridgeCode(address(new AndeBridge()), address(new AndeAttesters()), address(new AndeExit()));
+        bridge = newBridge(terms, committee());
+        (admin, attesters) = (AndeAdmin(bridge.admin()), AndeAttesters(address(bridge.verifier())));
         VM.etch(GATE, address(new AndeGate()).code);
         VM.deal(GATE, RESERVE);
         VM.store(GATE, 0, bytes32((block.chainid << 160) | uint160(address(bridge))));
@@ -73,10 +100,18 @@ abstract contract BridgeFixture is DutiesFixture {
     }
 
     function deployTokenPair() internal {
-        address next = VM.computeCreateAddress(address(this), VM.getNonce(address(this)) + 1);
-        tokenBridge = new AndeTokenBridge(bridge, token, next, 10e18);
-        tokenGate = new AndeTokenGate("Ande", "ANDE", 18, address(tokenBridge));
+        tokenFactory = new AndeTokenFactory(bridge, address(new AndeTokenBridge()));
+        (tokenBridge, tokenGate) = createPair(address(token));
         token.approve(address(tokenBridge), type(uint256).max);
+    }
+
+    /// @notice Creates a token's pair with the factory of `deployTokenPair`, and deploys its contract on the rollup.
+    function createPair(address l1Token) internal returns (AndeTokenBridge, AndeTokenGate) {
+        AndeTokenFactory.Pair memory pair = tokenFactory.createPair(IERC20Metadata(l1Token));
+        (address deployer, bytes memory input) = tokenFactory.gateDeployment(IERC20Metadata(l1Token));
+        (bool ok,) = deployer.call(input);
+        assertTrue(ok && pair.tokenGate.code.length != 0, "deployed at the predicted address");
+        return (AndeTokenBridge(pair.tokenBridge), AndeTokenGate(pair.tokenGate));
     }
 
     function readLogs() internal {
@@ -186,18 +221,23 @@ abstract contract BridgeFixture is DutiesFixture {
 
     /// @notice What the bridge reverts with; zero when it does not.
     function refusal(bytes memory input) internal returns (bytes4) {
-        (bool ok, bytes memory answer) = address(bridge).call(input);
+        return errorOf(address(bridge), input);
+    }
+
+    /// @notice The error with which a call reverts, or zero.
+    function errorOf(address target, bytes memory input) internal returns (bytes4) {
+        (bool ok, bytes memory reason) = target.call(input);
         if (ok) return 0;
-        return answer.length == 0 ? bytes4(type(uint32).max) : bytes4(answer);
+        return reason.length == 0 ? bytes4(type(uint32).max) : bytes4(reason);
     }
 
     function claim(uint64 number, uint64 batchIndex) internal {
         assertEq(refusal(claiming(number, batchIndex)), 0, "claim");
     }
 
-    function pause() internal {
+    function lift() internal {
         VM.prank(GUARDIAN);
-        bridge.pause();
+        bridge.lift();
     }
 
     function strike(uint64 batchIndex) internal {

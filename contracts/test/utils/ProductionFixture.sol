@@ -85,7 +85,7 @@ abstract contract ProductionFixture is DutiesFixture {
     }
 
     function halt() internal {
-        pass(7 days);
+        pass(5 days);
         consensus.declareHalt();
     }
 

@@ -14,6 +14,7 @@ contract RollupState {
 
     struct Account {
         address who;
+        uint256 nonce;
         uint256 balance;
         bytes32 codeHash;
     }
@@ -21,9 +22,10 @@ contract RollupState {
     Account[] private _accounts;
     mapping(address who => Trie.Item[]) private _slots;
 
-    /// @notice Copies an account, unless it is empty.
-    function copy(address who) external {
-        if (who.balance != 0 || who.code.length != 0) _accounts.push(Account(who, who.balance, keccak256(who.code)));
+    /// @notice Copies an account with this nonce, unless it has neither ether nor code.
+    function copyAccount(address who, uint256 nonce) external {
+        if (who.balance == 0 && who.code.length == 0) return;
+        _accounts.push(Account(who, nonce, who.balance, keccak256(who.code)));
     }
 
     /// @notice Copies a slot, unless it is zero.
@@ -50,7 +52,7 @@ contract RollupState {
         for (uint256 i = 0; i < items.length; ++i) {
             Account memory it = _accounts[i];
             (bytes32 storageRoot,) = Trie.prove(_slots[it.who], 0);
-            RLP.Encoder memory fields = RLP.encoder().push(uint256(1)).push(it.balance).push(storageRoot);
+            RLP.Encoder memory fields = RLP.encoder().push(it.nonce).push(it.balance).push(storageRoot);
             items[i] = Trie.Item(keccak256(abi.encodePacked(it.who)), fields.push(it.codeHash).encode());
         }
     }
