@@ -161,6 +161,7 @@ contract AndeAttesters is IRootVerifier, EIP712, Administered {
         if (_committee.keys[seat] != key) {
             delete _position[_committee.keys[seat]];
             (_committee.keys[seat], _position[key]) = (key, seat + 1);
+            delete _supported[seat];
             emit MemberSet(seat, key);
         }
         _committee.endpoints[seat] = endpoint;

@@ -8,7 +8,14 @@ import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {BitMaps} from "@openzeppelin/contracts/utils/structs/BitMaps.sol";
 
-import {FeeTooLow, NotLaunched, ParamOutOfBounds, TooEarly, Unauthorized} from "../consensus/AndeErrors.sol";
+import {
+    CoordinatorMismatch,
+    FeeTooLow,
+    NotLaunched,
+    ParamOutOfBounds,
+    TooEarly,
+    Unauthorized
+} from "../consensus/AndeErrors.sol";
 import {BatchHeader} from "../consensus/AndeTypes.sol";
 import {Administered} from "../governance/Administered.sol";
 import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
@@ -60,8 +67,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     /// @dev Age of the newest ready record's batch at which anyone can end the bridge. Every repair takes far less.
     uint256 internal constant END_AFTER = 90 days;
     uint256 internal constant MAX_DELAY = 7 days;
-    /// @dev The coordinator names the fee, and the owner can replace the coordinator, which could otherwise take a whole
-    ///      deposit as its fee. The standard queue charges this much when 6,336 entries wait.
+    /// @dev The most that a flood of the queue can cost a deposit. The queue charges this much when 6,336 entries wait.
     uint256 internal constant MAX_FEE = 0.01 ether;
 
     IAndeConsensus private _consensus;
@@ -75,6 +81,9 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     uint64 private _firstSentAt;
     /// @notice The time of the strike that holds, or 0.
     uint64 public struckAt;
+    /// @notice The coordinator whose batches and queue the bridge uses. The owner alone can give the consensus contract
+    ///         another one, which could lie about batches and fees, so the bridge follows only through `setCoordinator`.
+    IAndeSequencerCoordinator public coordinator;
     /// @notice The verifier that must accept each new record.
     IRootVerifier public verifier;
     /// @notice The contract through which holders leave once the bridge has ended.
@@ -103,6 +112,8 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     event Claimed(uint64 indexed number, address indexed to, uint256 amount);
     /// @notice The owner changed the deposit cap of a token, or that of ether if `token` is zero.
     event CapSet(address indexed token, uint256 cap);
+    /// @notice The bridge uses another coordinator.
+    event CoordinatorSet(address coordinator);
     /// @notice The bridge ended. Exits are proven against the state after block `height`.
     event Ended(uint64 height, bytes32 stateRoot);
 
@@ -114,14 +125,24 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         require(terms.delay != 0 && terms.delay <= MAX_DELAY, ParamOutOfBounds("delay", 1, MAX_DELAY));
         (_consensus, _delay, cap) = (IAndeConsensus(terms.consensus), terms.delay, terms.cap);
         (_capsTokens, tokenFactory, verifier, exit) = (terms.capsTokens, terms.tokenFactory, verifier_, exit_);
-        _l2ChainId = _coordinator().l2ChainId();
+        coordinator = IAndeSequencerCoordinator(_consensus.coordinator());
+        _l2ChainId = coordinator.l2ChainId();
         emit CapSet(address(0), terms.cap);
+    }
+
+    /// @notice Follows a replacement of the coordinator. Only the admin may call.
+    /// @param next The consensus contract's present coordinator.
+    function setCoordinator(IAndeSequencerCoordinator next) external onlyAdmin {
+        require(address(next) == _consensus.coordinator(), CoordinatorMismatch(address(next)));
+        coordinator = next;
+        emit CoordinatorSet(address(next));
     }
 
     // To the rollup -------------------------------------------------------------------------------
 
     /// @notice Sends the value, less `fee()`, to an account on the rollup.
-    /// @param to The recipient. If it rejects the ether, the gate sends it back as a withdrawal to the caller.
+    /// @param to The recipient. If it rejects the ether, the gate sends it back as a withdrawal to the caller, so a
+    ///        contract that deposits for others must be able to receive ether and to pass it on.
     /// @return number The message's number.
     function deposit(address to) external payable returns (uint64 number) {
         require(to != address(0) && to != GATE && to != COURIER, BadMessage());
@@ -135,7 +156,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     /// @return price The fee, but at most 0.01 ether. While the queue demands more, it rejects deposits.
     function fee() public view returns (uint256 price) {
         // slither-disable-next-line unused-return
-        (,,, price) = _coordinator().forcedState();
+        (,,, price) = coordinator.forcedState();
         price = Math.min(price, MAX_FEE);
     }
 
@@ -166,12 +187,11 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     /// @param executionHeader The RLP-encoded execution header of that block.
     function record(BatchHeader calldata batch, bytes calldata consensusHeader, bytes memory executionHeader) external {
         _requireOpen();
-        // Before the launch the owner can swap coordinators without notice. A sent message implies an earlier launch, which
-        // keeps records possible during a halt.
+        // A sent message implies an earlier launch, which keeps records possible during a halt.
         require(sent != 0 || _consensus.launched(), NotLaunched());
         (uint64 index, bytes32 batchHash) = (batch.batchIndex, keccak256(abi.encode(batch)));
         bool isNext = index > _newest().batchIndex && index <= type(uint48).max;
-        require(isNext && _coordinator().batchHash(index) == batchHash, UnknownRoot(index));
+        require(isNext && coordinator.batchHash(index) == batchHash, UnknownRoot(index));
         require(keccak256(consensusHeader) == batch.lastBlockHash, BadProof());
         // The execution hash is the last field of the consensus header.
         require(keccak256(executionHeader) == bytes32(consensusHeader[consensusHeader.length - 32:]), BadProof());
@@ -179,7 +199,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         Entry memory entry = _entryOf(batch, RLP.decodeList(executionHeader));
         RootClaim memory roots = RootClaim(batchHash, entry.stateRoot, entry.root);
         require(verifier.accepts(_newest().stateRoot, roots), NotAttested(index));
-        _append(entry, _coordinator().tip().batchIndex);
+        _append(entry, coordinator.tip().batchIndex);
         emit Recorded(index, entry.root, entry.readyAt);
     }
 
@@ -284,7 +304,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         bytes memory input = abi.encodeCall(AndeGate.deliver, (Message(number, msg.sender, to, amount, payload)));
         sentHash[number + 1] = keccak256(abi.encode(sentHash[number], keccak256(input)));
         // slither-disable-next-line arbitrary-send-eth
-        uint64 entry = _coordinator().enqueueForced{value: price}(input);
+        uint64 entry = coordinator.enqueueForced{value: price}(input);
         emit Sent(number, msg.sender, to, amount, entry);
     }
 
@@ -321,9 +341,5 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
 
     function _requireExit() private view {
         require(msg.sender == address(exit), Unauthorized(msg.sender));
-    }
-
-    function _coordinator() private view returns (IAndeSequencerCoordinator) {
-        return IAndeSequencerCoordinator(_consensus.coordinator());
     }
 }

@@ -6,7 +6,7 @@ import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 
 import {AndeAttesters, Committee} from "../bridge/AndeAttesters.sol";
 import {ParamOutOfBounds, TooEarly, Unauthorized} from "../consensus/AndeErrors.sol";
-import {ValidatorView} from "../consensus/AndeTypes.sol";
+import {SetMember, ValidatorView} from "../consensus/AndeTypes.sol";
 import {IAndeConsensus} from "../interfaces/IAndeConsensus.sol";
 import {IExitableBridge} from "../interfaces/IExitable.sol";
 import {AndeProxy} from "./AndeProxy.sol";
@@ -14,7 +14,7 @@ import {AndeProxy} from "./AndeProxy.sol";
 /// @title AndeAdmin
 /// @notice Upgrades the bridge's contracts, replaces the attester committee, and pays out what no proof assigns.
 /// @dev The owner proposes calls. They take effect after 2 days if the validators and the attesters approve, and after 14
-///      days if one of the two approves and the other has not vetoed. No party acts alone. A vote reads only the contract of
+///      days if one of the two approves and the other does not oppose. No party acts alone. A vote reads only the contract of
 ///      the voter's party, so two parties can repair the contract of the third.
 contract AndeAdmin {
     /// @notice The parties that vote on the owner's proposals.
@@ -64,6 +64,9 @@ contract AndeAdmin {
     uint64 public proposalCount;
     /// @notice The last vote of an account on a proposal. It counts while the account is a member of that party.
     mapping(uint64 id => mapping(Party party => mapping(address voter => Vote))) public voteOf;
+    /// @notice Whether a party had more vetoes than approvals after its last vote. It then does not count as absent, so
+    ///         silent members never outvote those who are present.
+    mapping(uint64 id => mapping(Party party => bool)) public opposes;
     mapping(uint64 id => Proposal) private _proposals;
 
     /// @notice The owner made a proposal, which replaces any earlier one.
@@ -118,25 +121,27 @@ contract AndeAdmin {
     }
 
     /// @notice Votes on the open proposal, in place of the caller's earlier vote. No strike, pause or halt prevents it.
-    /// @dev The vote that completes a party's approval or veto also applies it. An approval stays until a veto.
+    /// @dev The vote that completes a party's approval or veto also applies it. An approval stays until a veto. The
+    ///      validators cannot approve during a halt, in which the newcomers that the owner admits count at once.
     /// @param id The proposal's number.
     /// @param party The caller's party. A validator votes with its owner's account, or else with its voting key.
     /// @param choice The vote.
     function vote(uint64 id, Party party, Vote choice) external {
         Proposal storage proposal = _open(id);
         voteOf[id][party][msg.sender] = choice;
-        (bool isMember, uint256 count, uint256 needed) = _tally(id, party, choice);
+        (bool isMember, uint256[3] memory counts, uint256 needed) = _tally(id, party);
         require(isMember, Unauthorized(msg.sender));
         emit Voted(id, party, msg.sender, choice);
-        if (count < needed || choice == Vote.None) return;
-        if (choice == Vote.Veto) {
+        (uint256 approvals, uint256 vetoes) = (counts[uint8(Vote.Approve)], counts[uint8(Vote.Veto)]);
+        opposes[id][party] = vetoes > approvals;
+        if (vetoes >= needed) {
             proposal.proposedAt = 0;
             emit Vetoed(id, party);
-            return;
+        } else if (approvals >= needed && (party == Party.Attesters || CONSENSUS.launched())) {
+            if (party == Party.Validators) proposal.validatorsApproved = true;
+            else proposal.attestersApproved = true;
+            emit Approved(id, party);
         }
-        if (party == Party.Validators) proposal.validatorsApproved = true;
-        else proposal.attestersApproved = true;
-        emit Approved(id, party);
     }
 
     /// @notice Makes the calls of the open proposal, from `dueAt` on. Anyone may call.
@@ -167,10 +172,12 @@ contract AndeAdmin {
     /// @param id The proposal's number.
     /// @param party The party.
     /// @param choice The kind of votes to count.
-    /// @return count Their stake in whole tokens, or their number for the attesters.
+    /// @return count Their weight, or their number for the attesters.
     /// @return needed The count from which the party has decided.
     function tally(uint64 id, Party party, Vote choice) external view returns (uint256 count, uint256 needed) {
-        (, count, needed) = _tally(id, party, choice);
+        uint256[3] memory counts;
+        (, counts, needed) = _tally(id, party);
+        count = counts[uint8(choice)];
     }
 
     /// @notice The proxy of the attester committee.
@@ -183,40 +190,51 @@ contract AndeAdmin {
     function _dueAt(Proposal storage proposal) private view returns (uint256) {
         (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
         if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
-        return byAttesters || (byValidators && !BRIDGE.hasEnded()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+        bool suffices = byAttesters
+            ? !opposes[proposal.id][Party.Validators]
+            : byValidators && !opposes[proposal.id][Party.Attesters] && !BRIDGE.hasEnded();
+        return suffices ? proposal.proposedAt + ABSENCE_DELAY : 0;
     }
 
-    function _tally(uint64 id, Party party, Vote choice)
+    /// @dev `counts` has one element for each `Vote`.
+    function _tally(uint64 id, Party party)
         private
         view
-        returns (bool isMember, uint256 count, uint256 needed)
+        returns (bool isMember, uint256[3] memory counts, uint256 needed)
     {
         mapping(address voter => Vote) storage votes = voteOf[id][party];
-        if (party == Party.Validators) return _tallyValidators(votes, choice);
+        if (party == Party.Validators) return _tallyValidators(votes);
         Committee memory committee = ATTESTERS.committee();
         for (uint256 i = 0; i < committee.keys.length; ++i) {
             isMember = isMember || committee.keys[i] == msg.sender;
-            if (votes[committee.keys[i]] == choice) ++count;
+            ++counts[uint8(votes[committee.keys[i]])];
         }
         needed = committee.threshold;
     }
 
-    /// @dev The members are those of the running epoch's set, or the candidates during a halt.
-    function _tallyValidators(mapping(address voter => Vote) storage votes, Vote choice)
+    function _tallyValidators(mapping(address voter => Vote) storage votes)
         private
         view
-        returns (bool isMember, uint256 count, uint256 needed)
+        returns (bool isMember, uint256[3] memory counts, uint256 needed)
     {
-        (address[] memory signers, uint256 total) = (CONSENSUS.getActiveValidators(), 0);
-        for (uint256 i = 0; i < signers.length; ++i) {
-            ValidatorView memory member = CONSENSUS.getValidator(CONSENSUS.idOfSigner(signers[i]));
-            isMember = isMember || member.owner == msg.sender || member.signer == msg.sender;
-            total += member.weight;
-            if (votes[votes[member.owner] == Vote.None ? member.signer : member.owner] == choice) {
-                count += member.weight;
-            }
+        SetMember[] memory members = _validators();
+        for (uint256 i = 0; i < members.length; ++i) {
+            ValidatorView memory keys = CONSENSUS.getValidator(members[i].id);
+            isMember = isMember || keys.owner == msg.sender || keys.signer == msg.sender;
+            counts[uint8(votes[votes[keys.owner] == Vote.None ? keys.signer : keys.owner])] += members[i].weight;
         }
-        needed = total * 2 / 3 + 1;
+        needed = (counts[0] + counts[1] + counts[2]) * 2 / 3 + 1;
+    }
+
+    /// @dev The running epoch's set, whose weights nobody can raise just before a vote. A halt leaves only the candidates.
+    function _validators() private view returns (SetMember[] memory members) {
+        if (CONSENSUS.launched()) return CONSENSUS.getValidatorSet(CONSENSUS.currentEpoch());
+        address[] memory signers = CONSENSUS.getActiveValidators();
+        members = new SetMember[](signers.length);
+        for (uint256 i = 0; i < signers.length; ++i) {
+            uint32 id = CONSENSUS.idOfSigner(signers[i]);
+            members[i] = SetMember(signers[i], uint64(CONSENSUS.getValidator(id).weight), id);
+        }
     }
 
     function _open(uint64 id) private view returns (Proposal storage proposal) {
