@@ -126,6 +126,9 @@ impl Attester {
             let reason = "the bridge has no verifier and needs no attestations";
             return Err(Unattested::Rejected(reason.into()));
         };
+        if bridge.error.is_some() {
+            return Err(Unattested::Unavailable("the attester cannot read the bridge".into()));
+        }
         if let Some(known) = progress.signed.get(&index).filter(|it| it.verifier == verifier) {
             return Ok(Some(*known));
         }

@@ -1,9 +1,9 @@
-//! Lets the bridge's daily limit release the withdrawals that it has queued as debts.
+//! Lets the daily limit of a [`LimitedBridge`] release the withdrawals that it has queued as debts.
 
 use alloy::{eips::BlockId, primitives::Address, sol_types::SolCall as _};
-use ande_contracts::AndeBridge;
 use ande_l1::{
-    BridgeView, CallOutcome, L1View, MaintenanceError, MaintenanceSender, TakeoverTimer,
+    BridgeView, CallOutcome, L1View, LimitedBridge, MaintenanceError, MaintenanceSender,
+    TakeoverTimer,
 };
 use tracing::{debug, info};
 
@@ -38,11 +38,11 @@ impl DebtRelease {
         if !self.releasing.is_over(day, rank, sender.takeover_delay(view)) {
             return Ok(false);
         }
-        let (call, at) = (AndeBridge::leftTodayCall {}, BlockId::latest());
+        let (call, at) = (LimitedBridge::leftTodayCall {}, BlockId::latest());
         // With a backlog, any claim or collection uses up the day's limit.
         if !sender.transactions.client().call(bridge.address, &call, at).await?.is_zero() {
             // The zero address is owed nothing, so no recipient's code runs at this node's cost.
-            let input = AndeBridge::collectCall { to: Address::ZERO }.abi_encode();
+            let input = LimitedBridge::collectCall { to: Address::ZERO }.abi_encode();
             let purpose = format!("collect:{}", view.latest);
             match sender.send_to(bridge.address, &purpose, input.into()).await? {
                 CallOutcome::Succeeded => {

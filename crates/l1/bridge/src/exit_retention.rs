@@ -10,9 +10,9 @@ use std::time::Duration;
 use alloy::eips::BlockId;
 use alloy_primitives::Address;
 use ande_config::NodeConfig;
-use ande_contracts::AndeBridge::{exitStateCall, hasMovedCall};
+use ande_contracts::AndeBridge::exitStateCall;
 use ande_execution::EvmReader;
-use ande_l1::{BridgeCapabilities, L1Config, L1Error, L1Reader};
+use ande_l1::{BridgeCapabilities, L1Config, L1Error, L1Reader, LimitedBridge::hasMovedCall};
 use ande_primitives::{Height, with_causes};
 use ande_store::{Store, StoreError};
 use tokio::time::Instant;
@@ -127,8 +127,10 @@ async fn read_exit_height(l1: &L1Config, bridge: Address) -> Result<u64, L1Error
     let reader = L1Reader::connect(l1.clone())?;
     let at = BlockId::hash(reader.final_block().await?.hash);
     let client = reader.client().by_majority();
-    let has_exit = BridgeCapabilities::read(&client, bridge, at).await?.has_exit();
-    if !has_exit || client.call(bridge, &hasMovedCall {}, at).await? {
+    let capabilities = BridgeCapabilities::read(&client, bridge, at).await?;
+    if !capabilities.has_exit()
+        || (!capabilities.has_admin() && client.call(bridge, &hasMovedCall {}, at).await?)
+    {
         return Ok(NO_EXIT);
     }
     Ok(client.call(bridge, &exitStateCall {}, at).await?.height)

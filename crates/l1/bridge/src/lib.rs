@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | Sign the roots of settled batches | an attester | [`Attester`], [`AttesterHistory`] |
 //! | Collect those signatures and record a root | a validator's keeper | [`RootRecorder`], [`collect_attestations`] |
-//! | Release the debts of the daily limit | a validator's keeper | [`DebtRelease`] |
+//! | Release the debts of a bridge with a daily limit | a validator's keeper | [`DebtRelease`] |
 //! | Monitor the attesters | a validator | [`AttesterWatch`] |
 //! | Detect forged deposits and roots | every node | [`FraudWatch`], [`FraudAlarm`], [`FraudLog`] |
 //! | Keep the data that an exit or a claim needs | every node | [`ExitRetention`], [`read_withdrawal`] |

@@ -46,20 +46,24 @@ enum Change {
 
 impl Change {
     /// Seconds after the newest record from which the next one is due. An exit pays the state of
-    /// the last ready record, and 30 days without a record end the bridge, so an idle chain records
-    /// too. A bridge cannot end if it is unused or has no exit.
-    fn interval(self, bridge: &BridgeView) -> Option<u64> {
+    /// the last ready record, and a bridge without records ends, so an idle chain records too. A
+    /// bridge cannot end if it is unused or has no exit.
+    ///
+    /// A record postpones the end only by counting from the record before it. After an outage the
+    /// first record therefore gains nothing, and the next ones follow as soon as they are refunded.
+    fn interval(self, bridge: &BridgeView, now: u64) -> Option<u64> {
         let can_end = bridge.guard.as_ref().is_some_and(|guard| guard.ends_at != 0);
         match self {
-            Self::MessageRoot => Some(bridge.record_interval()),
-            Self::State => can_end.then_some(bridge.delay.min(DAY)),
-            Self::Nothing => can_end.then_some(DAY),
+            Self::State | Self::Nothing if !can_end => None,
+            Self::State if !bridge.is_late(now) => Some(bridge.delay.min(DAY)),
+            Self::Nothing if !bridge.is_late(now) => Some(DAY),
+            _ => Some(bridge.record_interval()),
         }
     }
 
     fn is_due(self, bridge: &BridgeView, now: u64) -> bool {
         let last = bridge.records.first().map_or(0, |it| it.readyAt.saturating_sub(bridge.delay));
-        self.interval(bridge).is_some_and(|interval| now >= last + interval)
+        self.interval(bridge, now).is_some_and(|interval| now >= last.saturating_add(interval))
     }
 }
 
@@ -242,7 +246,7 @@ mod tests {
     fn messages_are_recorded_hourly_state_once_per_delay_and_an_idle_chain_daily() {
         let intervals = |delay, guard| {
             let bridge = BridgeView { delay, guard, ..BridgeView::default() };
-            [Change::MessageRoot, Change::State, Change::Nothing].map(|it| it.interval(&bridge))
+            [Change::MessageRoot, Change::State, Change::Nothing].map(|it| it.interval(&bridge, 0))
         };
         let used = || Some(BridgeGuard { ends_at: 1, ..BridgeGuard::default() });
         assert_eq!(intervals(DAY, used()), [3_600, DAY, DAY].map(Some));
@@ -251,5 +255,14 @@ mod tests {
         for cannot_end in [Some(BridgeGuard::default()), None] {
             assert_eq!(intervals(DAY, cannot_end), [Some(3_600), None, None]);
         }
+    }
+
+    #[test]
+    fn after_an_outage_an_idle_chain_records_hourly() {
+        let mut bridge = BridgeView { delay: DAY, ..BridgeView::default() };
+        let ends_at = bridge.capabilities.ends_after();
+        bridge.guard = Some(BridgeGuard { ends_at, ..BridgeGuard::default() });
+        assert_eq!(Change::Nothing.interval(&bridge, 3 * DAY), Some(DAY));
+        assert_eq!(Change::Nothing.interval(&bridge, 5 * DAY), Some(3_600));
     }
 }

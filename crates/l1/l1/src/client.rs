@@ -212,6 +212,16 @@ impl L1Client {
         self.read("eth_getCode", (address, block)).await
     }
 
+    /// A storage slot of an account as of a block.
+    pub(crate) async fn storage_at(
+        &self,
+        address: Address,
+        slot: B256,
+        block: BlockId,
+    ) -> Result<U256, L1Error> {
+        self.read("eth_getStorageAt", (address, slot, block)).await
+    }
+
     /// Balance in wei.
     ///
     /// # Errors

@@ -23,9 +23,10 @@
 //! Before a node signs anything, [`L1Reader::check_deployment`] verifies that the contracts match
 //! its configuration and genesis. [`check_timing`] rejects settings with which the chain would
 //! stall at every epoch. [`ForkContract`] reads hard fork times and signals readiness, and
-//! [`BridgeView`] holds the bridge's withdrawal roots. [`RootRecord`] encodes the call that records one.
+//! [`BridgeView`] holds the bridge's withdrawal roots and its [`OpenProposal`]. [`RootRecord`]
+//! encodes the call that records a root. A bridge that fails after an upgrade does not stop the reader.
 //!
-//! Deployed contracts are immutable, so chains differ in what their contracts can do. Callers ask
+//! Chains of different releases differ in what their contracts can do. Callers ask
 //! [`ConsensusCapabilities`] and [`BridgeCapabilities`], and never compare versions.
 //!
 //! # Sending transactions
@@ -56,6 +57,8 @@ mod backoff;
 mod beginning;
 mod blobs;
 mod block;
+mod bridge_admin;
+mod bridge_end;
 mod broadcast;
 mod cached_view;
 mod client;
@@ -102,6 +105,8 @@ pub use blobs::{
     staged_until, versioned_hash,
 };
 pub use block::L1Block;
+pub use bridge_admin::OpenProposal;
+pub use bridge_end::BridgeStall;
 pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;

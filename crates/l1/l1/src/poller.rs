@@ -37,7 +37,7 @@ struct Events {
     latest: B256,
     /// Whether any of the events is in a block that became final.
     any_final: bool,
-    /// The events of the bridge and its verifier.
+    /// The events of the bridge, its verifier and its admin.
     of_bridge: Vec<Log>,
 }
 
@@ -53,7 +53,7 @@ pub(crate) struct Poller {
     view: watch::Sender<L1View>,
     /// Digest of the events after the final block when the latest state was read, if it is known.
     events: Option<B256>,
-    /// The events of the bridge and its verifier when the bridge was read, if they are known.
+    /// The events of the bridge, its verifier and its admin when the bridge was read, if they are known.
     bridge_events: Option<Vec<Log>>,
     /// Number of the final block up to which the final state was read.
     final_read: Option<u64>,
@@ -167,7 +167,8 @@ impl Poller {
         let latest = self.client.latest_block().await?;
         let fresh = !self.final_state.is_behind()
             && self.read_at.is_some_and(|at| at.elapsed() < FULL_READ_INTERVAL);
-        if fresh && self.view.borrow().latest_hash == latest.hash {
+        let is_bridge_read = self.view.borrow().bridge.as_ref().is_none_or(|it| it.error.is_none());
+        if fresh && is_bridge_read && self.view.borrow().latest_hash == latest.hash {
             self.view.send_if_modified(|view| {
                 view.last_ok = Some(Instant::now());
                 view.endpoints = self.client.endpoints();
@@ -292,8 +293,8 @@ impl Poller {
             return None;
         }
         let mut contracts = self.coordinators.all();
-        let verifier = self.view.borrow().bridge.as_ref().and_then(|it| Some(it.committee()?.0));
-        let bridge: Vec<_> = self.bridge.into_iter().chain(verifier).collect();
+        let mut bridge = Vec::from_iter(self.bridge);
+        bridge.extend(self.view.borrow().bridge.iter().flat_map(BridgeView::companions));
         contracts.extend(bridge.iter().chain([&config.consensus]));
         let filter = Filter::new()
             .address(contracts)
@@ -335,11 +336,17 @@ impl Poller {
     ) -> Result<(), L1Error> {
         let Some(address) = self.bridge else { return Ok(()) };
         let before = next.bridge.as_ref();
-        let expired =
-            before.is_none_or(|it| it.expires_between(next.latest_time, latest.timestamp));
+        let expired = before.is_none_or(|it| {
+            it.error.is_some() || it.expires_between(next.latest_time, latest.timestamp)
+        });
         if !fresh || expired || events.is_none() || events != self.bridge_events {
             let at = BlockId::hash(latest.hash);
             let mut bridge = BridgeView::read(&self.client, address, before, at).await?;
+            if let Some(reason) = &bridge.error
+                && before.is_none_or(|it| it.error.is_none())
+            {
+                warn!(reason, "the bridge cannot be read; blocks and batches continue");
+            }
             bridge.observe(events.as_deref().unwrap_or_default());
             (next.bridge, self.bridge_events) = (Some(bridge), events);
         }

@@ -6,7 +6,9 @@ use alloy::primitives::{Address, B256};
 use ande_primitives::{Epoch, Era, Member};
 use ande_store::{Store, StoreError};
 
-use crate::{BatchTip, BridgeView, ContractConfig, Coordinators, EndpointStatus, ValidatorInfo};
+use crate::{
+    BatchTip, BridgeStall, BridgeView, ContractConfig, Coordinators, EndpointStatus, ValidatorInfo,
+};
 
 /// Growth of the forced queue that is remembered.
 const GROWTHS: usize = 16;
@@ -107,12 +109,16 @@ pub struct L1View {
 }
 
 impl L1View {
-    /// The bridge, unless it has ended, has moved or is paused.
+    /// The bridge, while it takes records and deposits.
     #[must_use]
     pub fn open_bridge(&self) -> Option<&BridgeView> {
-        self.bridge
-            .as_ref()
-            .filter(|bridge| !bridge.is_closed() && self.latest_time >= bridge.paused_until)
+        self.bridge.as_ref().filter(|bridge| bridge.is_open(self.latest_time))
+    }
+
+    /// Returns why the end of the bridge makes nodes reject transactions, if it does.
+    #[must_use]
+    pub fn bridge_stall(&self) -> Option<BridgeStall> {
+        self.bridge.as_ref()?.stall(self.latest_time)
     }
 
     /// Whether the last read succeeded.

@@ -7,7 +7,7 @@ use alloy::{eips::BlockId, sol_types::SolCall as _};
 use alloy_primitives::{Address, Bytes, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{CallError, EvmReader};
-use ande_l1::{BridgeView, L1Error, L1View, TxError, TxRequest, TxStatus};
+use ande_l1::{BridgeView, L1Error, L1View, LimitedBridge, TxError, TxRequest, TxStatus};
 use ande_primitives::{
     fees::{AndeFees, FUND},
     with_causes,
@@ -83,7 +83,10 @@ impl Payouts {
 
     /// Sends the claims that are due. Returns whether this validator should start a withdrawal.
     async fn step(&mut self, view: &L1View, pause: Duration) -> Result<bool, PayoutError> {
-        let is_usable = |it: &&BridgeView| view.is_up() && view.latest_time >= it.paused_until;
+        // A strike stops no claim.
+        let is_usable = |it: &&BridgeView| {
+            view.is_up() && it.error.is_none() && view.latest_time >= it.paused_until
+        };
         let head = self.evm.head().number;
         let has_fund = self.evm.account(head, FUND).is_ok_and(|fund| fund.has_code());
         let Some(bridge) = view
@@ -146,15 +149,17 @@ impl Payouts {
                 self.claimed.insert(payout.number);
             }
         }
-        // The bridge's daily limit may have left part of a claim as a debt.
+        // A daily limit may have left part of a claim as a debt.
         if let Some(&AndeFees::Payout { to, .. }) = payouts.first()
+            && !bridge.capabilities.has_admin()
             && !client
-                .call(bridge.address, &AndeBridge::owedCall { to }, BlockId::latest())
+                .call(bridge.address, &LimitedBridge::owedCall { to }, BlockId::latest())
                 .await?
                 .is_zero()
         {
             let purpose = format!("payout-debt:{to}:{}", view.latest_time / DAY);
-            self.send(bridge, &purpose, AndeBridge::collectCall { to }.abi_encode().into()).await?;
+            self.send(bridge, &purpose, LimitedBridge::collectCall { to }.abi_encode().into())
+                .await?;
         }
         Ok(was_unclaimed)
     }

@@ -34,8 +34,8 @@ alloy::sol! {
     }
 }
 
-/// What a bridge can do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// What a bridge can do. The default has no capability.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct BridgeCapabilities {
     is_after_v0_2: bool,
     is_after_v0_3: bool,
@@ -73,6 +73,13 @@ impl BridgeCapabilities {
     #[must_use]
     pub const fn has_exit(self) -> bool {
         self.is_after_v0_2
+    }
+
+    /// Age in seconds of the newest ready record at which anyone can end a bridge with an exit.
+    #[must_use]
+    pub const fn ends_after(self) -> u64 {
+        let days = if self.is_after_v0_3 { 90 } else { 30 };
+        days * 86_400
     }
 
     /// Whether the bridge has an admin with proposals, a strike that holds, caps for tokens, and exits

@@ -14,7 +14,7 @@ use ande_config::{ExecutorConfig, Genesis, NodeConfig, usable};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{Attributes, BridgeLink, EvmReader, GATE};
 use ande_l1::{
-    L1Client,
+    L1Client, LimitedBridge,
     test_support::{Anvil, L1_CHAIN_ID},
 };
 use ande_membership::{
@@ -31,10 +31,11 @@ use crate::execution::{self, Execution};
 
 const BRIDGE: Address = Address::repeat_byte(0xb0);
 /// Returns the storage slot that the first word of the calldata names, and a zero word. The code ends
-/// with an unreachable `PUSH4` of the selector of `verifier()`, which gives it all capabilities.
-const STAND_IN: &str = "0x5f35545f5260405ff3632b7ac3f3";
-/// Reverts on every call, and has no capabilities.
-const WITHOUT_EXIT: &str = "0x5f5ffd";
+/// with unreachable `PUSH4`s of the selectors of `verifier()` and `successor()`, so it is a bridge
+/// that can end or move.
+const STAND_IN: &str = "0x5f35545f5260405ff3632b7ac3f3636ff968c3";
+/// Reverts on every call, and has no capabilities, because it has only `successor()`.
+const WITHOUT_EXIT: &str = "0x5f5ffd636ff968c3";
 const KEPT_BLOCKS: u64 = 2;
 
 fn holder() -> PrivateKeySigner {
@@ -229,10 +230,10 @@ async fn pruning_follows_the_exit_state_and_ignores_a_bridge_without_one() {
         assert_eq!(kept().await, expected);
     }
     for code in [STAND_IN, WITHOUT_EXIT] {
-        set_bridge(&anvil, STAND_IN, AndeBridge::hasMovedCall::SELECTOR, 0).await;
+        set_bridge(&anvil, STAND_IN, LimitedBridge::hasMovedCall::SELECTOR, 0).await;
         set_exit_height(&anvil, 3).await;
         assert_eq!(kept().await, 3);
-        set_bridge(&anvil, code, AndeBridge::hasMovedCall::SELECTOR, 1).await;
+        set_bridge(&anvil, code, LimitedBridge::hasMovedCall::SELECTOR, 1).await;
         assert_eq!(kept().await, 10);
     }
     let ahead = ExitState::open(&config, Height(11), |_| ()).await;
@@ -242,7 +243,7 @@ async fn pruning_follows_the_exit_state_and_ignores_a_bridge_without_one() {
 #[tokio::test]
 async fn withdrawals_outlive_their_receipts_on_a_bridge_without_an_exit() {
     let (dir, anvil) = (tempfile::tempdir().unwrap(), Anvil::start().await);
-    set_bridge(&anvil, WITHOUT_EXIT, AndeBridge::hasMovedCall::SELECTOR, 0).await;
+    set_bridge(&anvil, WITHOUT_EXIT, LimitedBridge::hasMovedCall::SELECTOR, 0).await;
     let mut node = Node::start(&configure(dir.path(), &anvil)).await;
     node.grow(5).await;
     assert_eq!(node.advance().await, 5);
