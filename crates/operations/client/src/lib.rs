@@ -14,6 +14,7 @@ pub mod interrupts;
 pub mod owner;
 pub mod pending_transaction;
 pub mod pool;
+pub mod proposal;
 pub mod provider;
 pub mod rpc;
 pub mod send;

@@ -20,6 +20,7 @@ mod man;
 mod monitoring;
 mod network;
 mod owner;
+mod parties;
 mod pause;
 mod payloads;
 mod pool;

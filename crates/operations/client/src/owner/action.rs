@@ -2,21 +2,33 @@
 
 use alloy::{primitives::Address, sol_types::SolCall as _};
 use ande_contracts::{
+    AndeAdmin::{proposeCall, withdrawCall},
+    AndeBridge::setCapCall,
     AndeConsensus::{disablePermissionedCall, setAllowedCall, setGuardianCall, setParamCall},
     AndeForks::{announceCall, cancelCall},
 };
 
 use super::parameters::{Parameter, date};
-use crate::{amount::format_tokens, send::Call, text::plain};
+use crate::{
+    amount::format_tokens,
+    proposal::{self, Asset, BridgeContracts},
+    send::Call,
+    text::plain,
+};
 
 /// Describes a call as an imperative phrase. A call that no subcommand makes is shown in full,
 /// because readers use the description to decide whether to cancel it.
-pub(super) fn describe(call: &Call, consensus: Address) -> String {
+pub(super) async fn describe(
+    call: &Call,
+    consensus: Address,
+    bridge: Option<&BridgeContracts>,
+) -> String {
     let Call { to, input, value, .. } = call;
-    let known = if *to == consensus {
-        describe_consensus_call(input)
-    } else {
-        describe_forks_call(*to, input)
+    let known = match bridge {
+        _ if *to == consensus => describe_consensus_call(input),
+        Some(it) if to == it.admin.address() => describe_admin_call(it, input).await,
+        Some(it) if to == it.bridge.address() => describe_bridge_call(it, input).await,
+        _ => describe_forks_call(*to, input),
     };
     known.filter(|_| value.is_zero()).unwrap_or_else(|| {
         format!("call {to} with {} ether and the calldata {input}", format_tokens(*value))
@@ -39,6 +51,23 @@ fn describe_consensus_call(input: &[u8]) -> Option<String> {
         });
     }
     (input == disablePermissionedCall::SELECTOR).then(|| "open registration permanently".into())
+}
+
+async fn describe_admin_call(bridge: &BridgeContracts, input: &[u8]) -> Option<String> {
+    if let Ok(call) = withdrawCall::abi_decode_validate(input) {
+        return Some(format!("withdraw proposal {}", call.id));
+    }
+    let calls = proposeCall::abi_decode_validate(input).ok()?.calls;
+    let calls = proposal::describe(bridge, &calls).await.ok()?;
+    let calls: Vec<_> = calls.iter().map(ToString::to_string).collect();
+    Some(format!("propose: {}", calls.join("; ")))
+}
+
+async fn describe_bridge_call(bridge: &BridgeContracts, input: &[u8]) -> Option<String> {
+    let call = setCapCall::abi_decode_validate(input).ok()?;
+    let token = Some(call.token).filter(|token| !token.is_zero());
+    let asset = Asset::read(bridge.l1(), token).await.ok()?;
+    Some(format!("set the deposit cap to {}", asset.format(call.value)))
 }
 
 fn describe_forks_call(contract: Address, input: &[u8]) -> Option<String> {

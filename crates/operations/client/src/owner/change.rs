@@ -5,7 +5,6 @@ use ande_contracts::{AndeConsensus::ParamUpdated, ContractError, Reverted};
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::{
-    action,
     operation::State,
     parameters::explain_bounds,
     session::{Outcome, Session},
@@ -16,9 +15,9 @@ use crate::{send::Call, sender::simulate, text::note};
 /// One call of the owner.
 #[derive(Debug)]
 pub struct Change {
-    pub(super) call: Call,
+    pub(crate) call: Call,
     /// The contracts are already in the state that the call would bring about.
-    pub(super) is_in_effect: bool,
+    pub(crate) is_in_effect: bool,
 }
 
 /// Makes or schedules the changes. Sends nothing if they are in effect or scheduled already.
@@ -51,7 +50,7 @@ pub(super) async fn rehearse(session: &Session, calls: Vec<Call>) -> Result<Vec<
         let logs = match result {
             Ok(logs) => logs,
             Err(reverted) => {
-                let action = action::describe(&call, *consensus.address());
+                let action = session.describe(&call).await;
                 bail!("cannot {action}: {}", explain(&reverted))
             }
         };

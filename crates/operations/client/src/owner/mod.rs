@@ -14,7 +14,7 @@ mod tasks;
 mod timelock;
 
 pub use self::{
-    change::apply,
+    change::{Change, apply},
     fork::{announce_fork, cancel_fork},
     operation::State,
     overview::{Overview, Pending, Setting, overview},

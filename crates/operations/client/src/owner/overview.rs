@@ -12,7 +12,7 @@ use eyre::Result;
 use serde::Serialize;
 
 use super::{action, operation::State, parameters::PARAMETERS, timelock::Timelock};
-use crate::{deployment::Deployment, events::EventSearch};
+use crate::{deployment::Deployment, events::EventSearch, proposal::BridgeContracts};
 
 /// The owner's settings and pending operations.
 #[derive(Debug, Serialize)]
@@ -21,7 +21,7 @@ pub struct Overview {
     pub owner: Address,
     /// `None` if the owner is not a timelock.
     pub timelock_delay_seconds: Option<u64>,
-    /// The account that can pause the chain and the bridge.
+    /// The account that can pause the chain and strike the bridge's records.
     pub guardian: Option<Address>,
     /// The accounts that may register, or `None` if registration is open.
     pub allowed: Option<BTreeSet<Address>>,
@@ -52,8 +52,13 @@ pub struct Pending {
     pub changes: Vec<String>,
 }
 
-/// Reads the owner's settings and pending operations.
-pub async fn overview(deployment: &Deployment, search: EventSearch) -> Result<Overview> {
+/// Reads the owner's settings and pending operations. Without `bridge`, calls to the bridge and its
+/// admin are shown as calldata.
+pub async fn overview(
+    deployment: &Deployment,
+    bridge: Option<&BridgeContracts>,
+    search: EventSearch,
+) -> Result<Overview> {
     let consensus = &deployment.consensus;
     let (owner, config) = (consensus.owner().call().await?, consensus.config().call().await?);
     let timelock = Timelock::at(owner, consensus.provider()).await?;
@@ -71,7 +76,7 @@ pub async fn overview(deployment: &Deployment, search: EventSearch) -> Result<Ov
         allowed: config.permissioned.then_some(allowed),
         parameters: parameters.collect(),
         pending: match &timelock {
-            Some(timelock) => pending(timelock, deployment, search).await?,
+            Some(timelock) => pending(timelock, deployment, bridge, search).await?,
             None => Vec::new(),
         },
     })
@@ -104,16 +109,19 @@ async fn history(
 async fn pending(
     timelock: &Timelock,
     deployment: &Deployment,
+    bridge: Option<&BridgeContracts>,
     search: EventSearch,
 ) -> Result<Vec<Pending>> {
-    let describe = |call| action::describe(call, *deployment.consensus.address());
     let (scheduled, mut pending) = (timelock.scheduled(deployment, search).await?, Vec::new());
     for operation in &scheduled {
         if let Some(state @ (State::Waiting { .. } | State::Ready { .. })) =
             timelock.state(operation.id()).await?
         {
-            pending
-                .push(Pending { state, changes: operation.calls.iter().map(describe).collect() });
+            let mut changes = Vec::new();
+            for call in &operation.calls {
+                changes.push(action::describe(call, *deployment.consensus.address(), bridge).await);
+            }
+            pending.push(Pending { state, changes });
         }
     }
     Ok(pending)

@@ -2,14 +2,11 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
-use alloy::primitives::{Address, B256, U256};
+use alloy::primitives::{B256, U256};
 use ande_contracts::AndeConsensus::ConsensusConfig;
 use eyre::{ContextCompat as _, Result, ensure};
 
-use crate::{
-    address::parse_address,
-    amount::{format_tokens, parse_units},
-};
+use crate::amount::{format_tokens, parse_units};
 
 /// The values of `ScheduleMode`, in order.
 const MODES: [&str; 5] = ["round-robin", "weighted", "ranked", "wheel", "standing"];
@@ -34,7 +31,6 @@ enum Unit {
     Mode,
     /// The numerator in the upper 16 bits, and the denominator in the lower 16 bits.
     Fraction,
-    Address,
 }
 
 macro_rules! field {
@@ -44,7 +40,7 @@ macro_rules! field {
 }
 
 /// The two `downtimeSlashBps` parameters are left out, because they have no effect.
-pub(super) static PARAMETERS: [Parameter; 15] = [
+pub(super) static PARAMETERS: [Parameter; 14] = [
     field!(minValidators, Number),
     field!(maxValidators, Number),
     field!(minStake, Tokens),
@@ -63,11 +59,6 @@ pub(super) static PARAMETERS: [Parameter; 15] = [
     field!(baseSlashBps, Number),
     field!(correlationFactor, Number),
     field!(reporterShareBps, Number),
-    Parameter {
-        name: "slashSink",
-        unit: Unit::Address,
-        read: |it| it.slashSink.into_word().into(),
-    },
 ];
 
 /// A parameter with a new value.
@@ -126,11 +117,6 @@ impl Parameter {
                 .split_once('/')
                 .and_then(|(above, below)| Some(fraction(above.parse().ok()?, below.parse().ok()?)))
                 .wrap_err("write a fraction such as 2/3")?,
-            Unit::Address => {
-                let address = parse_address(text)?;
-                ensure!(!address.is_zero(), "the address must not be zero");
-                address.into_word().into()
-            }
         })
     }
 
@@ -143,9 +129,6 @@ impl Parameter {
             Unit::Seconds => small.map(|seconds| format_duration(seconds.into())),
             Unit::Mode => small.and_then(|mode| MODES.get(mode as usize)).map(|&it| it.to_owned()),
             Unit::Fraction => small.map(|both| format!("{}/{}", both >> 16, both & 0xffff)),
-            Unit::Address => {
-                (value.bit_len() <= 160).then(|| Address::from_word(value.into()).to_string())
-            }
         };
         text.unwrap_or_else(|| value.to_string())
     }
@@ -206,7 +189,6 @@ mod tests {
             ("quorum", "2/3", 0x2_0003),
             ("mode", "weighted", 1),
             ("maxWeightBps", "0", 0),
-            ("slashSink", "0x000000000000000000000000000000000000dEaD", 0xdead),
         ] {
             let parsed = Assignment::parse(&format!("{name}={text}")).unwrap();
             assert_eq!(parsed.value, U256::from(value));

@@ -1,12 +1,14 @@
 //! The owner and the sending account of one command, and the command's result.
 
-use alloy::primitives::Address;
+use alloy::{primitives::Address, sol_types::SolCall as _};
+use ande_contracts::AndeAdmin::proposeCall;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
 use super::{action, operation::State, timelock::Timelock};
 use crate::{
     deployment::Deployment,
+    proposal::BridgeContracts,
     send::Call,
     sender::{Sender, Step},
 };
@@ -19,7 +21,8 @@ pub struct Session {
     pub owner: Address,
     /// The owner again, if it is a timelock.
     pub(super) timelock: Option<Timelock>,
-    pub(super) sender: Sender,
+    pub(crate) sender: Sender,
+    bridge: Option<BridgeContracts>,
 }
 
 /// The result of a subcommand that sends transactions.
@@ -32,6 +35,9 @@ pub struct Outcome {
     pub state: State,
     /// The owner's calls, in words.
     pub changes: Vec<String>,
+    /// The number of the open proposal, if the calls have made it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proposal: Option<u64>,
     /// Empty if the command had nothing to do.
     pub steps: Vec<Step>,
 }
@@ -42,7 +48,23 @@ impl Session {
         let owner = deployment.consensus.owner().call().await?;
         ensure!(!owner.is_zero(), "the ownership was renounced, so nobody can make this change");
         let timelock = Timelock::at(owner, deployment.consensus.provider()).await?;
-        Ok(Self { deployment, owner, timelock, sender })
+        Ok(Self { deployment, owner, timelock, sender, bridge: None })
+    }
+
+    /// Adds the chain's bridge, without which the session neither makes nor decodes calls to it.
+    #[must_use]
+    pub fn with_bridge(self, bridge: BridgeContracts) -> Self {
+        Self { bridge: Some(bridge), ..self }
+    }
+
+    /// Returns the bridge, for a command that needs one.
+    pub fn bridge(&self) -> Result<&BridgeContracts> {
+        self.bridge.as_ref().wrap_err("no bridge: pass --network or --config")
+    }
+
+    /// Describes a call of the owner in words.
+    pub(super) async fn describe(&self, call: &Call) -> String {
+        action::describe(call, *self.deployment.consensus.address(), self.bridge.as_ref()).await
     }
 
     /// Returns the timelock, for a command that needs one.
@@ -59,12 +81,29 @@ impl Session {
 
     /// Ends the command. `calls` are the calls of the owner that the command is about.
     pub(super) async fn finish(self, calls: &[Call], state: State) -> Result<Outcome> {
-        let consensus = *self.deployment.consensus.address();
+        let mut changes = Vec::new();
+        for call in calls {
+            changes.push(self.describe(call).await);
+        }
+        let proposal = match state {
+            State::Done => self.proposal_of(calls).await,
+            _ => None,
+        };
         Ok(Outcome {
             dry_run: !self.sender.sends(),
             state,
-            changes: calls.iter().map(|call| action::describe(call, consensus)).collect(),
+            changes,
+            proposal,
             steps: self.sender.finish().await?,
         })
+    }
+
+    /// Returns the number of the open proposal if one of `calls` makes it. A failed read is no error,
+    /// because the sent transactions must still be shown.
+    async fn proposal_of(&self, calls: &[Call]) -> Option<u64> {
+        let admin = &self.bridge.as_ref()?.admin;
+        let call = calls.iter().rfind(|call| call.to == *admin.address())?;
+        let open = admin.openProposal().call().await.ok()?.proposal;
+        (call.input == proposeCall { calls: open.calls }.abi_encode()).then_some(open.id)
     }
 }

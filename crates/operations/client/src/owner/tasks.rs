@@ -80,7 +80,7 @@ pub async fn open_registration(session: &Session) -> Result<Change> {
 pub async fn set_guardian(session: &Session, guardian: Address) -> Result<Change> {
     let consensus = &session.deployment.consensus;
     if guardian.is_zero() {
-        note("without a guardian, nobody can pause the bridge or cancel a forged withdrawal root");
+        note("without a guardian, nobody can strike a forged withdrawal root or lift a strike");
     }
     ensure!(
         session.timelock.is_none() || guardian != session.owner,

@@ -16,8 +16,11 @@ use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
 
 use self::fork::{Announcement, ForksContract};
+pub(crate) use self::screen::show;
 use crate::{
-    commands::bridge::payer::Payer, deployment::ChainArgs, output::Output, sender::SendMode,
+    commands::parties::{Account, find_bridge, open_bridge},
+    deployment::ChainArgs,
+    output::Output,
 };
 
 /// The subcommands of `ande owner`.
@@ -53,7 +56,7 @@ pub(crate) enum OwnerCommand {
     #[command(after_help = "Example:\n  \
         ande owner open-registration --config node.toml --key owner.key")]
     OpenRegistration(Account),
-    /// Name the account that can pause the chain and the bridge
+    /// Name the account that can pause the chain and strike the bridge's records
     #[command(after_help = "Example:\n  \
         ande owner set-guardian 0x90F7... --config node.toml --key owner.key")]
     SetGuardian {
@@ -125,12 +128,20 @@ pub(crate) struct Selected {
 impl OwnerCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let open = async |account: &Account| {
-            let sender = account.mode.sender(|| account.payer.key())?;
+            let sender = account.sender()?;
             Session::open(chain.open().await?, sender).await
+        };
+        let open_to_decode = async |account: &Account| {
+            let (sender, deployment) = (account.sender()?, chain.open().await?);
+            let bridge = find_bridge(chain, &deployment).await;
+            let session = Session::open(deployment, sender).await?;
+            eyre::Ok(bridge.into_iter().fold(session, Session::with_bridge))
         };
         let outcome = match self {
             Self::Show(search) => {
-                let found = overview(&chain.open().await?, search.events()).await?;
+                let deployment = chain.open().await?;
+                let bridge = find_bridge(chain, &deployment).await;
+                let found = overview(&deployment, bridge.as_ref(), search.events()).await?;
                 return output.show(&found, screen::overview);
             }
             Self::Set { assignments, account } => {
@@ -176,14 +187,20 @@ impl OwnerCommand {
                     .await
             }
             Self::Execute(Selected { id, search, account }) => {
-                execute(open(&account).await?, id, search.events()).await
+                execute(open_to_decode(&account).await?, id, search.events()).await
             }
             Self::Cancel(Selected { id, search, account }) => {
                 cancel(open(&account).await?, id, search.events()).await
             }
         }?;
-        screen::show(&outcome, output)
+        show(&outcome, output)
     }
+}
+
+/// Opens the owner's session for a task on the bridge, such as `ande_client::proposal::propose`.
+pub(crate) async fn bridge_session(chain: &ChainArgs, account: &Account) -> Result<Session> {
+    let (deployment, bridge) = open_bridge(chain).await?;
+    Ok(Session::open(deployment, account.sender()?).await?.with_bridge(bridge))
 }
 
 impl Search {
@@ -200,13 +217,4 @@ fn parse_account(text: &str) -> Result<Address> {
 
 fn parse_guardian(text: &str) -> Result<Address> {
     if text == "none" { Ok(Address::ZERO) } else { parse_account(text) }
-}
-
-/// The account that sends: the owner, or an account with a role in the owner's timelock.
-#[derive(Debug, Args)]
-pub(crate) struct Account {
-    #[command(flatten)]
-    payer: Payer,
-    #[command(flatten)]
-    mode: SendMode,
 }

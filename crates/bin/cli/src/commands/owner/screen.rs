@@ -6,15 +6,11 @@ use ande_client::{
 };
 use eyre::Result;
 
-use crate::{output::Output, sender::describe};
+use crate::{commands::parties::show_steps, output::Output};
 
-pub(super) fn show(outcome: &Outcome, output: Output) -> Result<()> {
-    if outcome.dry_run && !outcome.steps.is_empty() && !output.json {
-        // Standard output holds only the `cast` commands, so that a shell can run it.
-        ande_client::text::note(&summary(outcome));
-        return output.text(&describe(&outcome.steps));
-    }
-    output.show(outcome, |_| format!("{}{}\n", describe(&outcome.steps), summary(outcome)))
+/// Shows the result of a task of the owner.
+pub(crate) fn show(outcome: &Outcome, output: Output) -> Result<()> {
+    show_steps(outcome, &outcome.steps, &summary(outcome), output)
 }
 
 fn summary(outcome: &Outcome) -> String {
@@ -25,7 +21,12 @@ fn summary(outcome: &Outcome) -> String {
             format!("scheduled.\n{when}, run: ande owner execute {operation}")
         }
         State::Ready { operation } => format!("ready.\nRun: ande owner execute {operation}"),
-        State::Done => "done.".into(),
+        State::Done => outcome.proposal.map_or("done.".into(), |id| {
+            format!(
+                "proposal {id}.\nAsk the validators and the attesters to read `ande proposal \
+                 show`, and to run: ande proposal approve {id}"
+            )
+        }),
         State::Cancelled => "cancelled.".into(),
     };
     let start = match (outcome.steps.is_empty(), outcome.dry_run) {
