@@ -5,6 +5,7 @@ use std::time::Instant;
 use alloy::{primitives::Address, rpc::types::TransactionReceipt, sol_types::SolCall as _};
 use ande_client::{send::Call, sender::Sender, text::note, wait::poll_again};
 use ande_contracts::AndeBridge;
+use ande_l1::LimitedBridge;
 use eyre::{Context as _, Result, bail, ensure};
 
 use super::{
@@ -40,7 +41,11 @@ impl BridgeClient {
                 return Ok(());
             }
         }
-        ensure!(!found.needs_exit(), "withdrawal {number} {}", found.words());
+        ensure!(
+            !found.needs_exit() && !found.waits_for_lift,
+            "withdrawal {number} {}",
+            found.words()
+        );
         if found.state == State::Posted {
             let input =
                 found.record.clone().filter(|it| it.starts_with(&AndeBridge::recordCall::SELECTOR));
@@ -85,19 +90,20 @@ async fn wait_until_ready(
                 note(&format!("the record of withdrawal {number} was struck or reorged out"));
             }
             note(&format!("withdrawal {number} {}", found.words()));
-            if found.state == State::Posted {
+            if found.state == State::Posted && !found.waits_for_lift {
                 note(&format!(
                     "validators will record its root; to record it at your own cost, run `ande \
                      bridge claim {number}` without --wait"
                 ));
             }
         }
-        let has_moved = client.bridge.hasMoved().call().await.is_ok_and(|moved| moved);
-        ensure!(
-            !has_moved,
-            "the bridge has handed over to its successor and pays no withdrawals; see `ande \
-             bridge status`"
-        );
+        if let Some(limited) = client.limited() {
+            ensure!(
+                !limited.hasMoved().call().await.is_ok_and(|moved| moved),
+                "the bridge has handed over to its successor and pays no withdrawals; see `ande \
+                 bridge status`"
+            );
+        }
         found = poll_again(since, async || client.withdrawal(number).await).await?;
     }
     Ok(found)
@@ -108,7 +114,7 @@ fn next_call(bridge: Address, number: u64, found: &Withdrawal) -> Result<Call> {
     match (found.state, &found.claim, found.debt()) {
         (State::Ready, Some(claim), _) => Ok(Call::raw(bridge, claim.clone())),
         (State::Claimed, _, Some(debt)) if debt.can_collect() => {
-            Ok(Call::new(debt.by, &AndeBridge::collectCall { to: debt.to }))
+            Ok(Call::new(debt.by, &LimitedBridge::collectCall { to: debt.to }))
         }
         (State::Claimed, ..) => bail!("withdrawal {number} is {}", found.words()),
         _ => bail!("withdrawal {number} {}; try again later, or add --wait", found.words()),
@@ -118,6 +124,6 @@ fn next_call(bridge: Address, number: u64, found: &Withdrawal) -> Result<Call> {
 /// Returns whether a transaction left the contract `by` owing something to the account `to`.
 fn leaves_debt(receipt: &TransactionReceipt, (by, to): (Address, Address)) -> bool {
     let logs = receipt.logs().iter().filter(|log| log.address() == by);
-    logs.filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok())
+    logs.filter_map(|log| log.log_decode::<LimitedBridge::Paid>().ok())
         .any(|paid| paid.inner.to == to && !paid.inner.owed.is_zero())
 }

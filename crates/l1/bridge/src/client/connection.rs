@@ -4,11 +4,11 @@ use alloy::providers::{DynProvider, Provider as _};
 use ande_client::provider::l1_time;
 use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeGate::AndeGateInstance};
 use ande_execution::GATE;
+use ande_l1::{BridgeCapabilities, LimitedBridge::LimitedBridgeInstance};
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
 use super::trust::TrustedBridge;
-use ande_l1::BridgeCapabilities;
 
 /// JSON-RPC error code for pruned history (EIP-4444).
 pub(super) const PRUNED: i64 = 4444;
@@ -89,6 +89,12 @@ impl BridgeClient {
     /// Returns the timestamp of the latest L1 block.
     pub(super) async fn l1_time(&self) -> Result<u64> {
         l1_time(self.bridge.provider()).await
+    }
+
+    /// Returns the functions of the daily limit and the successor, if the bridge has them.
+    pub(super) fn limited(&self) -> Option<LimitedBridgeInstance<&DynProvider>> {
+        let limited = LimitedBridgeInstance::new(*self.bridge.address(), self.bridge.provider());
+        (!self.capabilities.has_admin()).then_some(limited)
     }
 
     /// Returns whether the bridge has ended. A bridge without an exit cannot end.

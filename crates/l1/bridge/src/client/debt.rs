@@ -1,13 +1,13 @@
-//! Amounts that a daily limit has withheld. The bridge and each token bridge have their own limit
-//! and the same functions for it.
+//! Amounts that a daily limit has withheld. Only a bridge without an admin has a limit. That bridge
+//! and each of its token bridges have their own limit and the same functions for it.
 
 use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
 use ande_client::{amount::format_tokens, provider::unless_failed};
-use ande_contracts::{AndeBridge::AndeBridgeInstance, AndeTokenBridge};
-use ande_l1::token_bridge_queues_debts;
+use ande_contracts::AndeTokenBridge;
+use ande_l1::{LimitedBridge, token_bridge_queues_debts};
 use eyre::Result;
 use serde::Serialize;
 
@@ -35,8 +35,11 @@ pub(super) struct Debt {
 impl BridgeClient {
     /// Returns what a contract owes an account, or `None` if it owes nothing or is no bridge.
     pub(super) async fn debt(&self, by: Address, to: Address) -> Result<Option<Debt>> {
+        if self.capabilities.has_admin() {
+            return Ok(None);
+        }
         let (l1, is_ether) = (self.bridge.provider(), by == *self.bridge.address());
-        let payer = AndeBridgeInstance::new(by, l1);
+        let payer = LimitedBridge::new(by, l1);
         let owed = payer.owed(to).call().await;
         let amount = if is_ether { owed? } else { unless_failed(owed)?.unwrap_or_default() };
         if amount.is_zero() {
@@ -107,11 +110,17 @@ mod tests {
         let rollup = Responses::default();
         let client = match queue {
             Some((collectable, backlog)) => {
-                l1.returns(wei(collectable)).returns(wei(backlog)).client(&rollup)
+                l1.returns(wei(collectable)).returns(wei(backlog)).client_without_admin(&rollup)
             }
             None => l1.client_without_capabilities(&rollup),
         };
         client.debt(*client.bridge.address(), Address::ZERO).await.unwrap().unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_bridge_with_an_admin_is_not_asked_for_debts() {
+        let client = Responses::default().client(&Responses::default());
+        assert!(client.debt(*client.bridge.address(), Address::ZERO).await.unwrap().is_none());
     }
 
     #[tokio::test]

@@ -4,8 +4,9 @@ use alloy::{
     primitives::{Address, B256, Bytes, U256},
     providers::Provider as _,
     rpc::types::TransactionReceipt,
+    sol_types::SolCall as _,
 };
-use ande_contracts::AndeBridge;
+use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::GATE;
 use eyre::{Result, bail, ensure};
 use serde::{Deserialize, Serialize};
@@ -19,6 +20,12 @@ pub struct Deposit {
     block_number: Option<u64>,
     pub(super) delivered: bool,
     retry: Option<Bytes>,
+    /// The withdrawal as which the gate has sent rejected ether back.
+    #[serde(default, deserialize_with = "alloy::serde::quantity::opt::deserialize")]
+    returned_as: Option<u64>,
+    /// The gate's input that sends waiting ether back.
+    #[serde(skip_deserializing)]
+    send_back: Option<Bytes>,
     #[serde(skip_deserializing)]
     bridge_ended: bool,
 }
@@ -31,14 +38,27 @@ impl Deposit {
 
     /// Describes the status and the next step.
     pub fn words(&self) -> String {
-        match (self.block_number, &self.retry) {
+        match (self.block_number, self.returned_as, &self.retry) {
             _ if self.bridge_ended => ENDED.to_owned(),
-            (None, _) => "arrives once its L1 block is final".to_owned(),
-            (Some(block), None) => format!("arrived in block {block}"),
-            (Some(_), Some(input)) => {
-                format!("its recipient rejected it; to retry: cast send {GATE} {input}")
+            (None, ..) => "arrives once its L1 block is final".to_owned(),
+            (_, Some(number), _) => format!(
+                "its recipient rejected it, so it returns to its sender as withdrawal {number}; \
+                 after the delay, run: ande bridge claim {number}"
+            ),
+            (Some(block), None, None) => format!("arrived in block {block}"),
+            (_, None, Some(input)) => {
+                let back = self.send_back.as_ref();
+                let back = back.map(|it| format!("; to return it instead: cast send {GATE} {it}"));
+                let back = back.unwrap_or_default();
+                format!("its recipient rejected it; to retry: cast send {GATE} {input}{back}")
             }
         }
+    }
+
+    /// Returns the input of `sendBack` if the deposit is ether that waits at the gate.
+    fn send_back_input(&self) -> Option<Bytes> {
+        let message = AndeGate::retryCall::abi_decode(self.retry.as_ref()?).ok()?.message;
+        (!message.amount.is_zero()).then(|| AndeGate::sendBackCall { message }.abi_encode().into())
     }
 }
 
@@ -62,7 +82,9 @@ impl BridgeClient {
         ensure!(number < self.bridge.sent().call().await?, "the bridge has no deposit {number}");
         let found: Option<Deposit> =
             self.gate.provider().client().request("ande_getDeposit", (number,)).await?;
-        Ok(Deposit { bridge_ended: self.has_ended().await?, ..found.unwrap_or_default() })
+        let found = found.unwrap_or_default();
+        let send_back = found.send_back_input().filter(|_| self.capabilities.has_admin());
+        Ok(Deposit { bridge_ended: self.has_ended().await?, send_back, ..found })
     }
 
     /// Returns the messages in a receipt. Other contracts can emit the same event, and are ignored.
@@ -123,6 +145,35 @@ mod tests {
             "from": Address::ZERO, "to": BRIDGE, "contractAddress": null,
             "logs": Vec::from_iter(events.iter().map(log)),
         })
+    }
+
+    #[tokio::test]
+    async fn a_rejected_deposit_names_its_way_back() {
+        let (l1, rollup) = (Responses::default(), Responses::default());
+        let words = async |client: BridgeClient, status: Value| {
+            l1.returns(1u64).returns(false);
+            rollup.json(status);
+            client.deposit(0).await.unwrap().words()
+        };
+        let returned = json!({ "blockNumber": 9, "delivered": false, "returnedAs": "0x10" });
+        assert!(words(l1.client(&rollup), returned).await.ends_with("ande bridge claim 16"));
+
+        let waiting = |amount| {
+            let message = AndeGate::Message { amount, ..Default::default() };
+            let retry = Bytes::from(AndeGate::retryCall { message }.abi_encode());
+            json!({ "blockNumber": 9, "delivered": false, "retry": retry })
+        };
+        for (client, amount, can_return) in [
+            (l1.client(&rollup), U256::ONE, true),
+            (l1.client(&rollup), U256::ZERO, false),
+            (l1.client_without_admin(&rollup), U256::ONE, false),
+        ] {
+            let said = words(client, waiting(amount)).await;
+            assert!(
+                said.contains("to retry") && said.contains("to return") == can_return,
+                "{said}"
+            );
+        }
     }
 
     #[tokio::test]

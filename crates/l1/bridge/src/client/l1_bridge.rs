@@ -11,7 +11,7 @@ use alloy::{
 use ande_client::provider::provider;
 use ande_config::NodeConfig;
 use ande_contracts::AndeBridge;
-use ande_l1::{BridgeCapabilities, L1Client};
+use ande_l1::{BridgeCapabilities, L1Client, LimitedBridge};
 use ande_primitives::forks::date;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
@@ -26,6 +26,7 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 pub struct L1Bridge {
     /// The bridge's address.
     pub address: Address,
+    pub(super) capabilities: BridgeCapabilities,
     pub(super) client: L1Client,
     pub(super) provider: DynProvider,
     /// The L1 endpoint.
@@ -80,10 +81,10 @@ impl L1Bridge {
             chain_id.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
         let client = L1Client::new(std::slice::from_ref(&url), chain_id, TIMEOUT)?;
         client.wait_out_rate_limits();
-        let bridge = Self { address, client, provider, url };
-        let state = bridge.ask(&AndeBridge::stateCall {}).await;
+        let state = client.call(address, &AndeBridge::stateCall {}, BlockId::latest()).await;
         state.wrap_err_with(|| format!("L1 has no bridge at {address}"))?;
-        Ok(bridge)
+        let capabilities = BridgeCapabilities::read(&client, address, BlockId::latest()).await?;
+        Ok(Self { address, capabilities, client, provider, url })
     }
 
     /// Calls a view function of the bridge.
@@ -101,16 +102,14 @@ impl L1Bridge {
     /// # Errors
     /// The bridge has no exit, or a successor has taken over.
     pub async fn ending(&self) -> Result<Ending> {
-        let capabilities =
-            BridgeCapabilities::read(&self.client, self.address, BlockId::latest()).await?;
         ensure!(
-            capabilities.has_exit(),
+            self.capabilities.has_exit(),
             "the bridge at {} has no exit: it cannot be ended. Only `ande bridge claim` for a \
              recorded withdrawal, or a successor that the chain's owner names, releases its funds",
             self.address
         );
-        if self.ask(&AndeBridge::hasMovedCall {}).await? {
-            let successor = self.ask(&AndeBridge::successorCall {}).await?;
+        if !self.capabilities.has_admin() && self.ask(&LimitedBridge::hasMovedCall {}).await? {
+            let successor = self.ask(&LimitedBridge::successorCall {}).await?;
             bail!("the bridge has handed its funds over to {successor} and has no exit any more");
         }
         // The exit state is read second, because it is fixed only once the bridge has ended.

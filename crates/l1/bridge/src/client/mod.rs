@@ -11,11 +11,13 @@ mod deposit;
 mod deposit_status;
 mod end;
 pub mod exit;
+mod exit_recipient;
 mod l1_bridge;
 mod outlook;
 mod pairs;
 mod record;
 mod status;
+mod strike;
 #[cfg(test)]
 mod test_support;
 mod token;
@@ -30,7 +32,8 @@ pub use self::{
     l1_bridge::{Ending, L1Bridge},
     pairs::Listed,
     status::{Attesters, Status},
-    token::{MAX_DECIMALS, Pair},
+    strike::{Guardian, UnreadyRecord},
+    token::Pair,
     transfer::{Outcome, Transfer},
     trust::TrustedBridge,
     withdraw::{WITHDRAWAL_GAS, check_ether_withdrawal},

@@ -11,7 +11,7 @@ use serde::Serialize;
 
 use super::{
     connection::BridgeClient,
-    token::{Factory, MAX_DECIMALS, Pair, Unit, erc20},
+    token::{Factory, Pair, Unit, erc20},
 };
 
 /// Maximum number of pairs in one listing. Anyone can create pairs, and each costs several requests.
@@ -58,12 +58,11 @@ impl BridgeClient {
         sender: &Sender,
         token: Address,
     ) -> Result<()> {
-        let unit = Unit::read(token, contract.provider()).await?;
-        ensure!(
-            unit.decimals.is_some_and(|decimals| decimals <= MAX_DECIMALS),
-            "{token} is not an ERC-20 token on L1 with at most {MAX_DECIMALS} decimals; check the \
-             address"
-        );
+        let l1 = contract.provider();
+        // Names and decimals are optional in ERC-20, but the token bridge needs `balanceOf`.
+        let balance = unless_failed(erc20(token, l1).balanceOf(*contract.address()).call().await)?;
+        ensure!(balance.is_some(), "{token} is not an ERC-20 token on L1; check the address");
+        let unit = Unit::read(token, l1).await?;
         progress(sender, &format!("creating the pair of {:?} on L1", unit.symbol));
         let call = Call::new(*contract.address(), &AndeTokenFactory::createPairCall { token });
         sender.send(&self.l1_rpc, call).await.map(drop)
@@ -104,6 +103,8 @@ pub struct Listed {
     pub pair: Pair,
     /// The token bridge's balance on L1.
     pub locked: Option<U256>,
+    /// The balance above which deposits are rejected; `None` if the token has no cap.
+    pub cap: Option<U256>,
     /// The total supply on the rollup.
     pub rollup_supply: Option<U256>,
     /// The account's balance on L1.
@@ -139,6 +140,14 @@ impl BridgeClient {
         Ok(listed)
     }
 
+    /// Returns the deposit cap of a token, if it has one.
+    pub(super) async fn token_cap(&self, token: Address) -> Result<Option<U256>> {
+        if !self.capabilities.has_admin() {
+            return Ok(None);
+        }
+        Ok(Some(self.bridge.tokenCap(token).call().await?).filter(|cap| *cap != U256::MAX))
+    }
+
     async fn balances(&self, account: Option<Address>, pair: Pair) -> Result<Listed> {
         let (l1, rollup) = (self.bridge.provider(), self.gate.provider());
         let balance = async |token, chain: &DynProvider, account: Option<Address>| match account {
@@ -148,6 +157,7 @@ impl BridgeClient {
         let supply = erc20(pair.token_gate, rollup).totalSupply().call().await;
         Ok(Listed {
             locked: balance(pair.token, l1, Some(pair.token_bridge)).await?,
+            cap: self.token_cap(pair.token).await?,
             rollup_supply: unless_failed(supply)?,
             l1_balance: balance(pair.token, l1, account).await?,
             rollup_balance: balance(pair.token_gate, rollup, account).await?,

@@ -1,4 +1,4 @@
-//! Reads the bridge's balance, limits and counters.
+//! Reads the bridge's balance, caps and counters.
 
 use alloy::{
     primitives::{Address, B256, U256},
@@ -20,7 +20,7 @@ pub struct Attesters {
     pub threshold: u64,
 }
 
-/// The newest record whose delay has passed.
+/// The newest record whose delay has passed. Its block is the exit block.
 #[derive(Debug, Serialize)]
 pub struct ReadyRecord {
     /// The rollup block of the record.
@@ -37,20 +37,23 @@ pub struct Status {
     pub gate: Address,
     /// The bridge's balance in wei.
     pub held: U256,
-    /// None while the chain is halted.
+    /// The balance in wei above which deposits are rejected. A bridge without an admin has none
+    /// while the chain is halted.
     pub cap: Option<U256>,
+    /// Whether each token has a deposit cap.
+    pub caps_tokens: bool,
     /// The unused part of today's withdrawal limit.
-    pub left_today: U256,
+    pub left_today: Option<U256>,
     /// The forced inclusion fee of a deposit.
     pub fee: U256,
-    /// Pending changes.
+    /// The strike, pending changes and the end.
     #[serde(flatten)]
     pub outlook: Outlook,
     /// Number of messages sent from L1.
     pub deposits: u64,
     /// Number of those messages that the rollup has received.
     pub arrived: u64,
-    /// Number of those messages that their recipient rejected.
+    /// Number of those messages that their recipient rejected, and that wait at the gate.
     pub undelivered: u64,
     /// Number of messages sent from the rollup.
     pub withdrawals: u64,
@@ -82,17 +85,22 @@ impl Status {
         } else {
             None
         };
-        let (total_owed, backlog) = if capabilities.queues_debts() {
-            (Some(bridge.totalOwed().call().await?), Some(bridge.backlog().call().await?))
-        } else {
-            (None, None)
-        };
+        let (mut left_today, mut total_owed, mut backlog) = (None, None, None);
+        if let Some(limited) = client.limited() {
+            left_today = Some(limited.leftToday().call().await?);
+            if capabilities.queues_debts() {
+                total_owed = Some(limited.totalOwed().call().await?);
+                backlog = Some(limited.backlog().call().await?);
+            }
+        }
         Ok(Self {
             bridge: *bridge.address(),
             gate: *gate.address(),
             held: l1.get_balance(*bridge.address()).await?,
             cap: unless_reverted(bridge.cap().call().await)?,
-            left_today: bridge.leftToday().call().await?,
+            // No token has the address zero, so its cap is the default of all tokens.
+            caps_tokens: client.token_cap(Address::ZERO).await?.is_some(),
+            left_today,
             fee: bridge.fee().call().await?,
             outlook: Outlook::read(client).await?,
             deposits: bridge.sent().call().await?,

@@ -14,8 +14,6 @@ use serde::Serialize;
 
 use super::connection::BridgeClient;
 
-/// Maximum decimals that `AndeTokenFactory` accepts.
-pub const MAX_DECIMALS: u8 = 36;
 /// Maximum number of characters shown of a name or symbol.
 const MAX_TEXT: usize = 64;
 

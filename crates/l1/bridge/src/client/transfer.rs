@@ -1,7 +1,7 @@
 //! The description of a deposit or a withdrawal, and the checks that both share.
 
 use alloy::{
-    primitives::{Address, Bytes, U256},
+    primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
     rpc::types::TransactionRequest,
 };
@@ -13,6 +13,9 @@ use super::{
     connection::BridgeClient,
     token::{Pair, Unit, erc20},
 };
+
+/// The decimals that the factory gives the rollup's token if the L1 token reports none.
+const DEFAULT_DECIMALS: u8 = 18;
 
 /// A deposit or a withdrawal.
 #[derive(Debug, Default)]
@@ -56,15 +59,7 @@ impl Transfer {
             self.force || !to.is_zero(),
             "funds sent to the zero address are lost; --force sends it anyway"
         );
-        // Code that starts with 0xef is an EIP-7702 delegation, and that account has a key.
-        let is_contract = |code: Bytes| code.first().is_some_and(|first| *first != 0xef);
-        let is_lost =
-            is_contract(here.get_code_at(to).await?) && there.get_code_at(to).await?.is_empty();
-        ensure!(
-            self.force || !is_lost,
-            "{to} is a contract on this chain only, so the funds may be lost on the other chain; \
-             --force sends it anyway"
-        );
+        check_exists(to, here, there, self.force).await?;
         Ok(to)
     }
 
@@ -91,7 +86,7 @@ impl Transfer {
         // A node that overstates the decimals would multiply the amount.
         let on_l1 = Unit::read(token, client.bridge.provider()).await?.decimals;
         ensure!(
-            self.force || on_l1.is_none_or(|on_l1| on_l1 == decimals),
+            self.force || on_l1.unwrap_or(DEFAULT_DECIMALS) == decimals,
             "the node reports {decimals} decimals for {token}, but the token on L1 has another \
              number: use another node, or pass --force if the token has changed its decimals"
         );
@@ -108,6 +103,29 @@ impl Transfer {
     }
 }
 
+/// Returns whether an account with this code is a contract. Code that starts with 0xef is an
+/// EIP-7702 delegation, and that account has a key.
+pub(super) fn is_contract(code: &[u8]) -> bool {
+    code.first().is_some_and(|first| *first != 0xef)
+}
+
+/// Checks that a recipient which is a contract `here` also exists on the other chain.
+pub(super) async fn check_exists(
+    to: Address,
+    here: &DynProvider,
+    there: &DynProvider,
+    force: bool,
+) -> Result<()> {
+    let is_lost =
+        is_contract(&here.get_code_at(to).await?) && there.get_code_at(to).await?.is_empty();
+    ensure!(
+        force || !is_lost,
+        "{to} is a contract on this chain only, so the funds may be lost on the other chain; \
+         --force sends it anyway"
+    );
+    Ok(())
+}
+
 /// Checks that the recipient accepts ether from the bridge's contract on the other chain.
 pub(super) async fn check_accepts_ether(
     (there, payer): (&DynProvider, Address),
@@ -121,7 +139,7 @@ pub(super) async fn check_accepts_ether(
     });
     ensure!(
         force || !is_refused,
-        "{to} rejects ether on the other chain, so the ether would be lost; --force sends it \
+        "{to} rejects ether on the other chain, so the ether would not arrive; --force sends it \
          anyway"
     );
     Ok(())

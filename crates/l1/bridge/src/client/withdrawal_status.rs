@@ -38,6 +38,9 @@ pub struct Withdrawal {
     /// Whether the node still names a record that L1 does not have.
     #[serde(skip_deserializing)]
     struck: bool,
+    /// Whether the withdrawal needs a record, which a strike prevents.
+    #[serde(skip_deserializing)]
+    pub(super) waits_for_lift: bool,
     /// `None` if the bridge has no exit.
     #[serde(skip_deserializing)]
     bridge_ended: Option<bool>,
@@ -105,6 +108,9 @@ impl Withdrawal {
         match self.state {
             _ if self.needs_exit() => format!("cannot be claimed: {ENDED}"),
             State::Sent => "waits for a batch".to_owned(),
+            State::Posted if self.waits_for_lift => {
+                "waits for the guardian to lift its strike; see `ande bridge status`".to_owned()
+            }
             State::Posted if self.struck => {
                 "waits for a new record: the guardian struck its record, or --l1-rpc lags"
                     .to_owned()
@@ -164,6 +170,9 @@ impl BridgeClient {
             self.read_debt(&mut found).await?;
         } else if found.state >= State::Recorded {
             self.check_record(&mut found).await?;
+        }
+        if found.state == State::Posted && self.capabilities.has_admin() {
+            found.waits_for_lift = self.bridge.struckAt().call().await? != 0;
         }
         Ok(found)
     }
@@ -228,13 +237,17 @@ mod tests {
         let l1 = Responses::default();
         let unclaimed = |has_ended: bool| l1.returns(has_ended).returns(false);
 
-        assert_eq!(words("posted", unclaimed(false)).await.unwrap(), "waits for attesters");
-        let struck = words("ready", unclaimed(false).returns(none())).await.unwrap();
+        let posted = words("posted", unclaimed(false).returns(0u64)).await;
+        assert_eq!(posted.unwrap(), "waits for attesters");
+        let held = words("ready", unclaimed(false).returns(none()).returns(7u64)).await.unwrap();
+        assert!(held.contains("lift its strike"), "{held}");
+        let struck = words("ready", unclaimed(false).returns(none()).returns(0u64)).await.unwrap();
         assert!(struck.contains("the guardian struck"), "{struck}");
         let again = words("ready", unclaimed(false).returns(record()).block_at(99)).await.unwrap();
         assert!(again.starts_with("can be claimed at 100"), "{again}");
 
-        let removed = words("recorded", unclaimed(true).returns(none())).await.unwrap();
+        let removed =
+            words("recorded", unclaimed(true).returns(none()).returns(7u64)).await.unwrap();
         assert!(removed.contains("ande bridge exit"), "{removed}");
         let ready = words("ready", unclaimed(true).returns(record()).block_at(100)).await;
         assert_eq!(ready.unwrap(), "can be claimed");

@@ -15,9 +15,10 @@ use crate::{
 };
 
 #[derive(Debug, Args)]
-#[command(after_help = "Anyone can end the bridge once the block of its last ready record is 30 \
-    days old. Deposits and records then stop permanently, and holders leave with `ande bridge \
-    exit`. Everything that happened on the rollup after the exit block is disregarded.\n\n\
+#[command(after_help = "Anyone can end the bridge about 90 days after L1 accepted the batch of \
+    its last ready record; `ande bridge status` shows the date. Deposits and records then stop \
+    permanently, and holders leave with `ande bridge exit`. Everything that happened on the rollup \
+    after the exit block is disregarded.\n\n\
     Examples:\n  \
     ande bridge end --config node.toml --dry-run\n  \
     ande bridge end --bridge 0xDc64... --l1-rpc https://ethereum.example --key my.key --yes")]

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use alloy::primitives::Address;
 use ande_bridge::client::{
     Ending, L1Bridge,
-    exit::{Exit, FROM_L1, Item, LocalState, Report, Rollup, Status, Total},
+    exit::{Exit, FROM_L1, Item, LocalState, Recipient, Report, Rollup, Status, Total},
 };
 use ande_client::{
     address::parse_address,
@@ -25,24 +25,27 @@ use super::{endpoints::Target, payer::Payer};
 use crate::{
     commands::restore::reporter,
     output::{BadNews, Output},
+    sender::{SendMode, describe},
 };
 
 #[derive(Debug, Args)]
-#[command(after_help = "Pays an account's ether, tokens, unclaimed withdrawals, debts and \
-    undelivered deposits, with one L1 transaction each. The funds go to their holder, whoever pays \
-    for the gas. Running the command again pays only what is left. --dry-run also works before \
-    the bridge has ended.\n\n\
+#[command(after_help = "Pays an account's ether, WETH, tokens, unclaimed withdrawals and \
+    undelivered deposits, with one L1 transaction each. Balances go to the recipient that the \
+    account had named with `ande bridge exit-recipient`, and otherwise to the account's own \
+    address. Running the command again pays only what is left. --dry-run also works before the \
+    bridge has ended.\n\n\
     Exits with code 3 if an item could not be found or paid.\n\n\
     Examples:\n  \
     ande bridge exit --key my.key --network network.json --node https://rollup.example --l1-rpc https://ethereum.example\n  \
     ande bridge exit --key my.key --config node.toml\n  \
     ande bridge exit --key my.key --config node.toml --from-l1 rebuilt\n  \
+    ande bridge exit --from 0x5aFE... --safe-batch exit.json --config node.toml\n  \
     ande bridge exit --account 0x70997... --config node.toml --dry-run --json")]
 pub(super) struct ExitArgs {
     /// The holder [default: the paying account]
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     account: Option<Address>,
-    /// L1 contract of a token pair that the bridge's factory did not create; repeatable
+    /// L1 contract of a token pair that was deployed by hand for an older bridge; repeatable
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     token_bridge: Vec<Address>,
     /// L1 token to leave out, for example one that is not worth the gas; repeatable
@@ -57,9 +60,8 @@ pub(super) struct ExitArgs {
     from_block: u64,
     #[command(flatten)]
     payer: Payer,
-    /// Show what would be paid, and send nothing
-    #[arg(long)]
-    dry_run: bool,
+    #[command(flatten)]
+    mode: SendMode,
     #[command(flatten)]
     target: Target,
 }
@@ -67,14 +69,15 @@ pub(super) struct ExitArgs {
 impl ExitArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let key = self.payer.key()?;
-        ensure!(key.is_some() || self.dry_run, "no paying account: pass --key or --keystore");
-        let payer = key.as_ref().map(|key| key.address());
+        let has_key = key.is_some();
+        let sender = self.mode.sender(|| Ok(key))?;
+        let payer = sender.address();
         let account = self.account.or(payer).wrap_err("no holder: pass --account or --key")?;
         let bridge = self.target.open().await?;
         let ending = bridge.ending().await?;
         if !ending.has_ended {
             let text = format!("the bridge has not ended: {}", ending.time_words());
-            ensure!(self.dry_run, "{text}. --dry-run shows what an exit would pay now");
+            ensure!(!sender.sends(), "{text}. --dry-run shows what an exit would pay now");
             note(&text);
         }
         note(&format!("exit state: {}", ending.state_words()));
@@ -83,13 +86,11 @@ impl ExitArgs {
         let exit =
             Exit { account, payer, token_bridges, skipped_tokens, from_block: self.from_block };
         let mut report = self.search(&exit, &bridge, &ending).await?;
-        if let Some(key) = key.filter(|_| !self.dry_run) {
-            for item in &mut report.items {
-                item.pay(&bridge, &key).await;
-            }
-        }
-        report.add_up();
-        output.show(&report, text)?;
+        report.pay(&bridge, &sender).await;
+        let steps = sender.finish().await?;
+        // The commands contain long proofs, so only a wallet that must send them gets them.
+        let commands = if payer.is_some() && !has_key { describe(&steps) } else { String::new() };
+        output.show(&report, |report| commands + &text(report))?;
         if report.is_complete() { Ok(()) } else { Err(BadNews.into()) }
     }
 
@@ -178,6 +179,9 @@ fn text(report: &Report) -> String {
     let rows: Vec<_> = report.items.iter().map(row).collect();
     let mut text =
         if rows.is_empty() { String::new() } else { table(&["ITEM", "AMOUNT", "STATUS"], &rows) };
+    if let Some(Recipient { address, .. }) = &report.recipient {
+        text += &format!("{} named {address} as the recipient of its balances\n", report.account);
+    }
     let is_dry_run = report.items.iter().any(|item| matches!(item.status, Status::Due { .. }));
     let verb = if is_dry_run { "would pay" } else { "paid" };
     for Total { asset, to, amount } in &report.totals {

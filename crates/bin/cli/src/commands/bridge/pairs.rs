@@ -63,13 +63,20 @@ impl TokensArgs {
     }
 
     fn lines(&self, listed: &[Listed]) -> String {
-        let head =
-            ["L1 TOKEN", "ROLLUP TOKEN", "LOCKED", "ON ROLLUP", "ACCOUNT L1", "ACCOUNT ROLLUP"];
+        let head = [
+            "L1 TOKEN",
+            "ROLLUP TOKEN",
+            "LOCKED",
+            "CAP",
+            "ON ROLLUP",
+            "ACCOUNT L1",
+            "ACCOUNT ROLLUP",
+        ];
         let columns = if self.account.is_some() { head.len() } else { head.len() - 2 };
         let row = |it: &Listed| {
             let Pair { token, token_gate, is_deployed, unit, .. } = &it.pair;
             let gate = if *is_deployed { token_gate.to_string() } else { "not deployed".into() };
-            let amounts = [it.locked, it.rollup_supply, it.l1_balance, it.rollup_balance]
+            let amounts = [it.locked, it.cap, it.rollup_supply, it.l1_balance, it.rollup_balance]
                 .map(|amount| amount.map_or("-".into(), |amount| unit.format(amount)));
             [token.to_string(), gate].into_iter().chain(amounts).take(columns).collect()
         };

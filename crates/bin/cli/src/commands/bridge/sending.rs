@@ -1,7 +1,7 @@
 //! `ande bridge deposit`, `withdraw`, `claim` and `record`, and the flags that they share.
 
 use alloy::primitives::Address;
-use ande_bridge::client::{BridgeClient, MAX_DECIMALS, Outcome, Transfer};
+use ande_bridge::client::{BridgeClient, Outcome, Transfer};
 use ande_client::{
     address::parse_address,
     amount::parse_units,
@@ -66,9 +66,10 @@ pub(super) struct TransferArgs {
     /// Recipient on the other chain [default: the sending account]
     #[arg(long, value_name = "ADDRESS", value_parser = parse_address)]
     to: Option<Address>,
-    /// Send even though the funds may be lost: the recipient cannot use them, a successor or
-    /// another verifier is pending, the bridge can be ended within 7 days, the rollup has left its
-    /// L1 contracts, the node is not ready, or it disagrees with L1 about the token's decimals
+    /// Send even though the funds may be lost: the recipient cannot use them, a proposal or another
+    /// change of the bridge is pending, records are overdue by more than 21 days, the rollup has
+    /// left its L1 contracts, the node is not ready, or it disagrees with L1 about the token's
+    /// decimals
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -77,7 +78,8 @@ pub(super) struct TransferArgs {
 
 /// Checks the syntax of an amount. Its value depends on the token's decimals.
 fn check_amount(text: &str) -> Result<String> {
-    parse_units(text, MAX_DECIMALS).map(|_| text.to_owned())
+    let decimals = text.split_once('.').map_or(0, |(_, fraction)| fraction.len());
+    parse_units(text, u8::try_from(decimals).unwrap_or(u8::MAX)).map(|_| text.to_owned())
 }
 
 impl TransferArgs {

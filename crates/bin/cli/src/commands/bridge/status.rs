@@ -1,6 +1,6 @@
 //! `ande bridge status`.
 
-use alloy::primitives::B256;
+use alloy::primitives::{B256, U256};
 use ande_bridge::client::{Attesters, SentDeposit, Status};
 use ande_client::{amount::format_tokens, text::table};
 use clap::Args;
@@ -67,13 +67,20 @@ impl StatusArgs {
 fn lines(status: &Status) -> String {
     let Status { deposits, arrived, undelivered, withdrawals, .. } = status;
     let delay_seconds = status.outlook.delay_seconds;
-    let [held, left, fee] = [status.held, status.left_today, status.fee].map(format_tokens);
-    let cap = status.cap.map_or("closed to deposits: the chain is halted".into(), |cap| {
-        format!("at most {}", format_tokens(cap))
-    });
+    let [held, fee] = [status.held, status.fee].map(format_tokens);
+    let cap = match status.cap {
+        None => "closed to deposits: the chain is halted".to_owned(),
+        Some(U256::MAX) => "without a deposit cap".to_owned(),
+        Some(cap) => format!("with a deposit cap of {}", format_tokens(cap)),
+    };
+    let token_caps =
+        if status.caps_tokens { "one for each token; see `ande bridge tokens`" } else { "none" };
+    let limit = status.left_today.map(format_tokens);
+    let limit = limit.map(|left| format!("; {left} ether left of the daily limit"));
     let mut rows = vec![
         ("gate", status.gate.to_string()),
         ("holds", format!("{held} ether, {cap}")),
+        ("token caps", token_caps.to_owned()),
         (
             "deposits",
             format!(
@@ -83,10 +90,7 @@ fn lines(status: &Status) -> String {
         ),
         (
             "withdrawals",
-            format!(
-                "{withdrawals} sent; delay {delay_seconds} s; {left} ether left of the daily \
-                 limit"
-            ),
+            format!("{withdrawals} sent; delay {delay_seconds} s{}", limit.unwrap_or_default()),
         ),
     ];
     if let Some((owed, backlog)) = status.total_owed.zip(status.backlog) {
@@ -99,8 +103,8 @@ fn lines(status: &Status) -> String {
             rows.push(("attesters", format!("{threshold} of {} must sign each root", keys.len())));
             rows.extend(keys.iter().map(|key| ("", key.to_string())));
         }
-        let ready = status.ready_record.as_ref().map(|it| format!("block {}", it.height));
-        rows.push(("ready record", ready.unwrap_or("none".into())));
+        let ready = status.ready_record.as_ref().map(|it| it.height.to_string());
+        rows.push(("exit block", ready.unwrap_or("none: no record is ready".into())));
     }
     rows.extend(status.outlook.rows());
     let rows: Vec<_> = rows.into_iter().map(|(name, text)| vec![name.to_owned(), text]).collect();

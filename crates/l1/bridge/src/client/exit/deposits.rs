@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use alloy::{
-    primitives::{B256, Bytes, U256},
+    primitives::{Address, B256, Bytes, U256},
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
@@ -22,7 +22,7 @@ use super::{
     item::{Item, Kind, Status},
     report::{Progress, Report},
     rollup::SlotProof,
-    search::{Search, mapping_slot},
+    search::{Payer, Search, mapping_slot},
 };
 use crate::client::withdrawal_status::Message;
 
@@ -70,16 +70,31 @@ impl Search<'_> {
         arrived: u64,
         arrived_proof: &OnceCell<SlotProof>,
     ) -> Result<Option<Item>> {
-        let transfer = Transfer::decode(&message, self.assets).filter(|it| it.from == self.account);
-        let Some(Transfer { asset, amount, .. }) = transfer else { return Ok(None) };
+        let transfer = Transfer::decode(&message, self.assets);
+        let transfer = transfer.filter(|it| [it.from, it.to].contains(&self.account));
+        let Some(Transfer { asset, from, to, amount }) = transfer else { return Ok(None) };
         let number = message.number;
         let waiting = mapping_slot(U256::from(number).into(), WAITING_SLOT);
         let has_arrived = number < arrived;
         if has_arrived && self.rollup.storage(GATE, waiting).await?.is_zero() {
             return Ok(None);
         }
+        let is_restricted = self.bridge.capabilities.has_admin()
+            && !self.bridge.client.code(from).await?.is_empty();
+        if from != self.account && !is_restricted {
+            return Ok(None);
+        }
+        let payee = if is_restricted { restricted_payee(from, to, self.payer) } else { Some(from) };
         let status = if self.bridge.read(self.exit, &AndeExit::returnedCall { number }).await? {
             Status::PaidEarlier
+        } else if payee.is_none() {
+            Status::Failed {
+                error: format!(
+                    "its sender {from} has code on L1, and may be unable to pass funds on. Exit as \
+                     that sender, with its --key or with --from and --safe-batch, or with the \
+                     --key of the recipient {to}"
+                ),
+            }
         } else {
             let counters = || self.rollup.slot_proof(GATE, COUNTERS_SLOT);
             let call = AndeExit::exitDepositCall {
@@ -95,10 +110,20 @@ impl Search<'_> {
         Ok(Some(Item {
             kind: Kind::Deposit(number),
             asset: asset.clone(),
-            to: self.account,
+            to: payee.unwrap_or(from),
             amount,
             status,
         }))
+    }
+}
+
+/// Returns who gets a deposit whose sender has code on L1, or `None` if the payer cannot ask for it
+/// (R151).
+fn restricted_payee(sender: Address, recipient: Address, payer: Payer) -> Option<Address> {
+    if payer.is(sender) {
+        Some(sender)
+    } else {
+        (payer == Payer::Key(recipient)).then_some(recipient)
     }
 }
 
@@ -115,4 +140,25 @@ fn messages(logs: &[Log]) -> impl Iterator<Item = Message> {
         let payload = payloads.remove(&(U256::from(number) + U256::ONE)).unwrap_or_default();
         Message { number, from, to, amount, payload }
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// R151.
+    #[test]
+    fn a_deposit_of_a_contract_goes_to_that_contract_or_to_the_key_of_its_recipient() {
+        let [sender, recipient, other] = [1, 2, 3].map(Address::repeat_byte);
+        for (payer, payee) in [
+            (Payer::Contract(sender), Some(sender)),
+            (Payer::Key(sender), Some(sender)),
+            (Payer::Key(recipient), Some(recipient)),
+            (Payer::Contract(recipient), None),
+            (Payer::Key(other), None),
+            (Payer::Unknown, None),
+        ] {
+            assert_eq!(restricted_payee(sender, recipient, payer), payee, "{payer:?}");
+        }
+    }
 }

@@ -3,13 +3,9 @@
 use alloy::{
     primitives::{Address, B256, U256},
     rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
 };
-use ande_client::{
-    send::{Call, send},
-    text::note,
-};
-use ande_contracts::AndeBridge;
+use ande_client::{send::Call, sender::Sender, text::note};
+use ande_l1::LimitedBridge;
 use serde::{Serialize, Serializer};
 
 use super::assets::Asset;
@@ -19,6 +15,8 @@ use crate::client::l1_bridge::L1Bridge;
 #[serde(rename_all = "snake_case", tag = "kind", content = "number")]
 pub(super) enum Kind {
     Balance,
+    /// A balance of WETH, which is paid as ether.
+    Weth,
     /// An amount that the daily limit had withheld.
     Debt,
     Withdrawal(u64),
@@ -56,8 +54,27 @@ impl Status {
         Self::Due { cast: call.cast(&l1.url), call }
     }
 
-    pub(super) fn failed(error: &eyre::Report) -> Self {
-        Self::Failed { error: ande_util::secrets::without_secrets(&format!("{error:#}")) }
+    /// Hands a due call to the sender, and stores the result. Returns the receipt if it was sent.
+    pub(super) async fn send(
+        &mut self,
+        l1: &L1Bridge,
+        sender: &Sender,
+        progress: &str,
+    ) -> Option<TransactionReceipt> {
+        let Self::Due { call, .. } = self else { return None };
+        if sender.sends() {
+            note(progress);
+        }
+        match sender.send(&l1.url, call.clone()).await {
+            Ok(receipt) => {
+                receipt.inspect(|it| *self = Self::Paid { transaction: it.transaction_hash })
+            }
+            Err(error) => {
+                let error = ande_util::secrets::without_secrets(&format!("{error:#}"));
+                *self = Self::Failed { error };
+                None
+            }
+        }
     }
 }
 
@@ -89,29 +106,32 @@ impl Item {
     pub fn name(&self) -> String {
         match self.kind {
             Kind::Balance => "balance".to_owned(),
+            Kind::Weth => "WETH".to_owned(),
             Kind::Debt => "debt".to_owned(),
             Kind::Withdrawal(number) => format!("withdrawal {number}"),
             Kind::Deposit(number) => format!("deposit {number}"),
         }
     }
 
+    /// Returns whether the item is a due balance, which goes to the account's named recipient.
+    pub(super) const fn is_due_balance(&self) -> bool {
+        matches!((self.kind, &self.status), (Kind::Balance | Kind::Weth, Status::Due { .. }))
+    }
+
     /// Pays the item if it is due. A failure is stored in the item.
-    pub async fn pay(&mut self, l1: &L1Bridge, key: &PrivateKeySigner) {
-        let Status::Due { call, .. } = &self.status else { return };
-        note(&format!("paying {}: {}", self.name(), self.asset.format(self.amount)));
-        match send(&l1.provider, call, key).await {
-            Ok(receipt) => self.settle(&receipt),
-            Err(error) => self.status = Status::failed(&error),
+    pub(super) async fn pay(&mut self, l1: &L1Bridge, sender: &Sender) {
+        let progress = format!("paying {}: {}", self.name(), self.asset.format(self.amount));
+        if let Some(receipt) = self.status.send(l1, sender, &progress).await {
+            self.settle(&receipt);
         }
     }
 
-    /// Takes the result from a receipt. Balances and deposits are paid in full or revert, whereas
-    /// the `Paid` event shows how much of a withdrawal or debt the contract could pay.
+    /// Corrects the amount by the `Paid` event, with which a bridge with a daily limit shows how much
+    /// of a withdrawal or debt it could pay. All other payments are made in full or revert.
     fn settle(&mut self, receipt: &TransactionReceipt) {
-        self.status = Status::Paid { transaction: receipt.transaction_hash };
         let logs = receipt.logs().iter().filter(|log| log.address() == self.asset.source);
         // Token bridges emit the same event as the bridge.
-        let mut payments = logs.filter_map(|log| log.log_decode::<AndeBridge::Paid>().ok());
+        let mut payments = logs.filter_map(|log| log.log_decode::<LimitedBridge::Paid>().ok());
         let Some(payment) = payments.next().map(|log| log.inner.data) else { return };
         self.amount = payment.paid;
         if !payment.owed.is_zero() {

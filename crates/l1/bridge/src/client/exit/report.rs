@@ -3,15 +3,16 @@
 use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256, U256};
-use ande_client::text::note;
+use ande_client::{sender::Sender, text::note};
 use eyre::Result;
 use serde::Serialize;
 
 use super::{
     assets::Asset,
     item::{Item, Status, decimal},
+    recipient::Recipient,
 };
-use crate::client::l1_bridge::Ending;
+use crate::client::l1_bridge::{Ending, L1Bridge};
 
 /// Interval between progress notes.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
@@ -24,6 +25,8 @@ pub struct Report {
     ended: bool,
     exit_block: u64,
     state_root: B256,
+    /// The recipient that the account had named, if a balance is due. Its proof precedes the items.
+    pub recipient: Option<Recipient>,
     /// The payments, in the order in which they must be sent.
     pub items: Vec<Item>,
     /// The sums that this run paid, or that a dry run found due.
@@ -52,6 +55,7 @@ impl Report {
             ended: ending.has_ended,
             exit_block: ending.height,
             state_root: ending.state_root,
+            recipient: None,
             items: Vec::new(),
             totals: Vec::new(),
             problems: Vec::new(),
@@ -70,8 +74,26 @@ impl Report {
         }
     }
 
+    /// Hands all due calls to the sender, and computes the totals. A failure stops no other payment.
+    pub async fn pay(&mut self, l1: &L1Bridge, sender: &Sender) {
+        if let Some(Recipient { address, proof }) = &mut self.recipient {
+            proof.send(l1, sender, &format!("proving the recipient {address}")).await;
+            // Without the proof, a balance would go to the account's own address.
+            if let Status::Failed { error } = proof {
+                for item in self.items.iter_mut().filter(|item| item.is_due_balance()) {
+                    let error = format!("cannot prove the recipient {address}: {error}");
+                    item.status = Status::Failed { error };
+                }
+            }
+        }
+        for item in &mut self.items {
+            item.pay(l1, sender).await;
+        }
+        self.add_up();
+    }
+
     /// Computes the totals for each asset and recipient.
-    pub fn add_up(&mut self) {
+    fn add_up(&mut self) {
         let counts = |item: &&Item| matches!(item.status, Status::Due { .. } | Status::Paid { .. });
         for Item { asset, to, amount, .. } in self.items.iter().filter(counts) {
             match self
