@@ -10,7 +10,8 @@ import { parseArgs } from 'node:util';
 
 /**
  * `traces` and `steps` size a run at scale 1. Each of `faults` is a module with one rule switched off, and the
- * invariant that Quint must then find violated. Only the `quick` faults are searched at scale 1.
+ * invariant that Quint must then find violated. Only the `quick` faults are searched at scale 1. No code replays
+ * the traces of a model that is `designOnly`.
  */
 const MODELS = {
   settlement: {
@@ -25,6 +26,15 @@ const MODELS = {
       { module: 'fallback_is_not_verified', breaks: 'finalizedBlocksStay', quick: true },
       { module: 'fallback_is_not_verified', breaks: 'fallbackIsAuthorized' },
       { module: 'fallback_on_reorged_blocks', breaks: 'finalizedBlocksStay' },
+    ],
+  },
+  bridge: {
+    traces: 150,
+    steps: 42,
+    designOnly: true,
+    faults: [
+      { module: 'silence_outvotes_attesters', breaks: 'onlyListedPairsSteal' },
+      { module: 'end_counts_from_recording', breaks: 'staleBatchesPostponeNothing', quick: true },
     ],
   },
   signing: {
@@ -95,12 +105,14 @@ function linesOf(file) {
 function simulate(name) {
   const dir = fs.mkdtempSync(path.join(os.tmpdir(), 'ande-model-'));
   try {
-    const count = Math.min(MODELS[name].traces * scale, MAX_REPLAYED);
+    const { traces, designOnly } = MODELS[name];
+    const count = designOnly ? 1 : Math.min(traces * scale, MAX_REPLAYED);
     const run = quint(search(name), [`--n-traces=${count}`, `--out-itf=${dir}/{seq}.json`]);
     if (!run.passed) run.fail(`${name} has failed`);
     if (!run.summary.startsWith('[ok]')) run.fail(`the traces of ${name} miss an observation`);
     const report = run.summary.split('\n').filter((line) => /^\[ok\]|^Checked|was observed/.test(line));
     console.log(`${name}: ${report.join('\n    ')}`);
+    if (designOnly) return;
     const lines = Array.from({ length: count }, (_, index) => linesOf(`${dir}/${index}.json`));
     fs.mkdirSync('traces', { recursive: true });
     fs.writeFileSync(`traces/${name}.tmp`, lines.join(''));
@@ -127,7 +139,7 @@ try {
   for (const name of positionals.length > 0 ? positionals : Object.keys(MODELS)) {
     if (!Object.hasOwn(MODELS, name)) throw new Error(`the models are ${Object.keys(MODELS).join(', ')}`);
     if (options['if-outdated']) {
-      if (isOutdated(name)) simulate(name);
+      if (!MODELS[name].designOnly && isOutdated(name)) simulate(name);
       continue;
     }
     const types = quint(['typecheck', `${name}.qnt`]);
