@@ -2,6 +2,7 @@
 
 use alloy::primitives::Address;
 use ande_contracts::AndeAdmin;
+use ande_l1::{BridgeGuard, BridgeView};
 use ande_primitives::forks::date;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
@@ -9,13 +10,6 @@ use serde::Serialize;
 use super::connection::BridgeClient;
 
 pub(super) const ENDED: &str = "the bridge has ended; recover your funds with `ande bridge exit`";
-const DAY: u64 = 86_400;
-/// Records count as overdue this long before the end: 21 days into the 90 days after which a bridge
-/// can be ended.
-const END_MARGIN: u64 = (90 - 21) * DAY;
-/// The same for a bridge without an admin, which can be ended after 30 days.
-const LIMITED_END_MARGIN: u64 = (30 - 21) * DAY;
-
 /// The owner's open proposal. Times are Unix seconds.
 #[derive(Debug, Default, Serialize)]
 struct Proposal {
@@ -80,12 +74,17 @@ impl Outlook {
         let ends_at =
             if client.capabilities.has_exit() { Some(bridge.endsAt().call().await?) } else { None };
         let ends_at = ends_at.map(|time| time.saturating_to::<u64>()).filter(|time| *time != 0);
-        let margin = if client.capabilities.has_admin() { END_MARGIN } else { LIMITED_END_MARGIN };
+        // Nodes apply the same rule to new transactions.
+        let view = BridgeView {
+            capabilities: client.capabilities,
+            guard: ends_at.map(|ends_at| BridgeGuard { ends_at, ..BridgeGuard::default() }),
+            ..BridgeView::default()
+        };
         let common = Self {
             now,
             delay_seconds: state.delay,
             ends_at,
-            is_overdue: ends_at.is_some_and(|time| time < now + margin),
+            is_overdue: view.stall(now).is_some(),
             has_ended: client.has_ended().await?,
             ..Self::default()
         };
@@ -204,6 +203,7 @@ mod tests {
     use super::*;
     use crate::client::test_support::Responses;
 
+    const DAY: u64 = 86_400;
     const WEEK: u64 = 7 * DAY;
 
     /// Reads a bridge whose newest ready record dates from day 100, and that was struck on day 101.

@@ -221,7 +221,7 @@ async fn grows_under_load(network: &Devnet) -> Result<u64> {
     Ok(before)
 }
 
-/// Withdrawal 0 stays claimed, and withdrawal 1 is claimed now.
+/// Withdrawal 0 stays claimed, and withdrawal 1 is claimed now. A bridge with an exit also previews it.
 async fn claims_the_open_withdrawal(network: &Devnet, dir: &Path) -> Result<()> {
     let key = ande_signing::keys::parse_validator_key(BANK_KEY, dir)?;
     ande_signing::keys::write_validator_key(&dir.join("bank.key"), &key)?;
@@ -238,6 +238,12 @@ async fn claims_the_open_withdrawal(network: &Devnet, dir: &Path) -> Result<()> 
     ensure!(is_claimed("0").await? && !is_claimed("1").await?);
     bridge(&["claim", "1", "--wait", "--key", "bank.key"]).await?;
     ensure!(is_claimed("1").await?);
+    let status = bridge(&["status"]).await?;
+    ensure!(status["left_today"].is_string() && status["struck_at"].is_null(), "{status}");
+    if !status["ready_record"].is_null() {
+        let exit = bridge(&["exit", "--dry-run", "--key", "bank.key"]).await?;
+        ensure!(exit["items"][0]["status"] == "due", "{exit}");
+    }
     Ok(())
 }
 

@@ -59,7 +59,8 @@ impl Reader {
             ("PATH", path()?),
         ];
         let variables = variables.into_iter().map(|(name, value)| (name.into(), value)).collect();
-        run("umask 077; echo $KEY > my.key", &variables, &dir).await?;
+        run("umask 077; echo $KEY > my.key; echo $GUARDIAN > guardian.key", &variables, &dir)
+            .await?;
         Ok(Self { address: key.address(), dir, variables })
     }
 
@@ -97,8 +98,7 @@ async fn value_goes_both_ways_and_a_forged_root_takes_none_of_it() -> Result<()>
             let report = load.finish().await?;
             paid(cluster, &mut reader, &claiming).await?;
             cluster.check_invariants(&report.acknowledged).await?;
-            strike_a_forged_root(cluster, &mut reader, monitoring).await?;
-            tutorial::collect_tokens(cluster, &reader).await
+            strike_a_forged_root(cluster, &reader, monitoring).await
         })
         .await
 }
@@ -125,7 +125,7 @@ async fn paid(cluster: &TestCluster, reader: &mut Reader, claiming: &str) -> Res
 /// A quorum and the attesters record a forged root, which the guardian strikes within the delay.
 async fn strike_a_forged_root(
     cluster: &TestCluster,
-    reader: &mut Reader,
+    reader: &Reader,
     monitoring: Option<Monitoring>,
 ) -> Result<()> {
     let alert = r#"ALERTS{alertname="AndeBridgeForged",alertstate="firing"}"#;
@@ -137,12 +137,17 @@ async fn strike_a_forged_root(
         let both = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 2));
         wait_until("the node has found the batch and the root", BUSY, both).await?;
     }
-    reader.variables.insert("BATCH".into(), theft.batchIndex.to_string());
-    let [striking] = blocks("docs/chain-owners/bridge-incident.md")?;
-    reader.run(&striking).await?;
+    let [striking, lifting] = blocks("docs/chain-owners/bridge-incident.md")?;
+    let said = reader.run(&striking).await?;
+    ensure!(said.contains(&format!("removed the record of batch {}", theft.batchIndex)), "{said}");
     let failure = bridge(cluster)?.call_builder(&theft).call().await.err();
     let data = failure.and_then(|it| it.as_revert_data()).unwrap_or_default();
     ensure!(data.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "the theft: {data}");
+    tutorial::says(reader, "status", "STRUCK").await?;
+    tutorial::says(reader, "deposit 1 --key my.key --force", "the guardian struck").await?;
+    tutorial::says(reader, "lift --key my.key", "only the guardian").await?;
+    let said = reader.run(&lifting).await?;
+    ensure!(bridge(cluster)?.struckAt().call().await? == 0, "{said}");
     if let Some(monitoring) = &monitoring {
         wait_until("the alert fires", HOUR / 60, async || Ok(monitoring.query(alert).await?.pop()))
             .await?;

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, fs, path::PathBuf, time::Instant};
 use alloy::{
     eips::eip4788::BEACON_ROOTS_ADDRESS,
     network::TransactionBuilder as _,
-    primitives::{Address, U256},
+    primitives::{Address, Bytes, U256, address, bytes},
     providers::Provider as _,
     rpc::types::{TransactionReceipt, TransactionRequest},
     signers::local::PrivateKeySigner,
@@ -13,15 +13,17 @@ use alloy::{
 };
 use ande_client::{amount::wei, wait::wait_until};
 use ande_contracts::{
-    AndeBridge, AndeGate, AndeToken, AndeTokenBridge, AndeTokenFactory, AndeTokenGate,
+    AndeAttesters, AndeBridge, AndeBridgeProxy, AndeExit, AndeGate, AndeToken, AndeTokenBridge,
+    AndeTokenFactory, AndeTokenGate,
 };
-use ande_devnet::{Account, fund};
+use ande_devnet::{Account, BANK_KEY, fund, repository_root};
 use ande_execution::GATE;
+use ande_l1::LimitedBridge;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{addresses, arrived, bridge, documented::blocks};
+use super::{addresses, arrived, documented::blocks};
 use crate::{
     devnet::BUSY,
     documents::{can_run, path, run},
@@ -30,6 +32,18 @@ use crate::{
 
 /// Whole tokens that each user has on L1 at the start.
 const TOKENS: u64 = 1_000;
+const WETH: Address = address!("0x4200000000000000000000000000000000000006");
+const WETH_BUILD: &str =
+    "tools/predeploy-contracts/node_modules/canonical-weth/build/contracts/WETH9.json";
+/// A contract that burns all the gas of a call.
+const BURNER: Address = Address::repeat_byte(0xfe);
+/// The L1 account that the contract wallet names.
+const RECIPIENT: Address = Address::repeat_byte(0x7e);
+/// Creates a stand-in for a Safe, which passes the data of every call on to the gate.
+const WALLET_CODE: Bytes = bytes!("6e365f5f375f5f365f5f61a4de5af1005f52600f6011f3");
+
+/// The flags with which the guardian needs no rollup node.
+const AS_GUARDIAN: &str = "--bridge $BRIDGE --l1-rpc $L1 --key guardian.key";
 
 /// A user with a key file and the genesis in a directory, and funds on L1.
 struct User {
@@ -58,6 +72,10 @@ impl User {
         let variables = [
             ("L1", url.clone()),
             ("ATTESTER", cluster.attester(0)?.rpc_url()),
+            ("L2", cluster.node(0)?.rpc_url()),
+            ("RECIPIENT", RECIPIENT.to_string()),
+            ("BRIDGE", addresses(cluster)?.bridge.to_string()),
+            ("GUARDIAN", BANK_KEY.into()),
             ("KEY", key.to_bytes().to_string()),
             ("CONSENSUS", deployed.consensus.to_string()),
             ("COORDINATOR", deployed.coordinator.to_string()),
@@ -70,7 +88,7 @@ impl User {
         let (l1, l2) =
             (Account::new(&url, key.clone())?, Account::new(&cluster.node(0)?.rpc_url(), key)?);
         let user = Self { l1, l2, dir, variables, receipts: Vec::new() };
-        user.run("umask 077; echo $KEY > my.key").await?;
+        user.run("umask 077; echo $KEY > my.key; echo $GUARDIAN > guardian.key").await?;
         Ok(user)
     }
 
@@ -122,18 +140,25 @@ impl User {
 
 #[tokio::test]
 async fn users_get_everything_back_after_all_nodes_vanish() -> Result<()> {
-    TestCluster::start(Plan { bridge: true, ..Plan::default() })
+    let weth: Value = serde_json::from_slice(&fs::read(repository_root().join(WETH_BUILD))?)?;
+    let accounts = Some(json!({
+        WETH.to_string(): { "balance": "0x0", "code": weth["deployedBytecode"] },
+        BURNER.to_string(): { "balance": "0x0", "code": "0xfe" },
+    }));
+    TestCluster::start(Plan { bridge: true, accounts, ..Plan::default() })
         .await?
         .observed(async |cluster| if can_run(cluster) { leave(cluster).await } else { Ok(()) })
         .await
 }
 
 async fn leave(cluster: &mut TestCluster) -> Result<()> {
-    let [describing, previewing, ending, exiting] = blocks("docs/tutorials/bridge-exit.md")?;
+    let [describing, previewing, ending, exiting, naming, checking, exiting_wallet] =
+        blocks("docs/tutorials/bridge-exit.md")?;
     let (mut alice, mut bob) =
         (User::new(cluster, "alice").await?, User::new(cluster, "bob").await?);
     let (l1, address) = (cluster.l1()?, addresses(cluster)?.bridge);
     let token_bridge = use_the_chain(cluster, &mut alice, &mut bob).await?;
+    prepare_a_wallet(&mut alice, &naming, &checking).await?;
     let (batch, height) = end_a_batch_with_a_withdrawal(cluster, &mut bob).await?;
     // This transfer is settled, but comes after the exit block.
     let last =
@@ -150,7 +175,7 @@ async fn leave(cluster: &mut TestCluster) -> Result<()> {
         cluster.kill(node).await?;
     }
     let _: Value = l1.raw_request("evm_setAutomine".into(), (true,)).await?;
-    bridge(cluster)?.unpause().send().await?.get_receipt().await?;
+    alice.expect(&format!("lift {AS_GUARDIAN}"), 0, &["no strike holds"]).await?;
     alice.deposit(address, alice.address(), 3).await?;
     alice.deposit_tokens(token_bridge, 7).await?;
     for user in [&alice, &bob] {
@@ -167,8 +192,8 @@ async fn leave(cluster: &mut TestCluster) -> Result<()> {
     alice.expect(&format!("record {batch} {by_node} --key my.key"), 0, &["is recorded"]).await?;
     alice.expect(&format!("end {by_config} --yes"), 1, &["The end would discard it"]).await?;
     cluster.pass_on_l1(HOUR).await?;
-    // The daily limit pays 10 of the 15 ether, and the rest becomes a debt.
-    alice.expect(&format!("claim 0 {by_node} --key my.key --wait"), 3, &[]).await?;
+    // The gate has sent the rejected deposit back as withdrawal 0.
+    alice.expect(&format!("claim 0 {by_node} --key my.key --wait"), 0, &["claimed"]).await?;
     let due = alice.preview(by_node).await?;
     cluster.processes().attester_mut(0)?.kill().await?;
 
@@ -176,20 +201,23 @@ async fn leave(cluster: &mut TestCluster) -> Result<()> {
     cluster.say(&alice.run(&previewing).await?);
     ensure!(alice.preview("--config node.toml --from-l1 rebuilt").await? == due, "{due}");
     alice.expect(&format!("exit {by_config}"), 1, &["has not ended"]).await?;
-    cluster.pass_on_l1(HOUR * 24 * 30).await?;
+    cluster.pass_on_l1(HOUR * 24 * 90).await?;
     alice.expect(&format!("end {by_config}"), 1, &[&format!("block {height}"), "--yes"]).await?;
     let held = async || l1.get_balance(address).await;
     let before = held().await?;
     alice.run(&ending).await?;
     cluster.say(&alice.run(&exiting).await?);
-    // A debt of 5, a withdrawal of 2, a rejected deposit of 1, and a deposit of 3 that never arrived.
-    ensure!(before - held().await? == on_rollup + wei(11));
+    // Withdrawals of 15 and 2, 2 WETH, a deposit of 1 whose recipient burnt the gas, and a deposit
+    // of 3 that never arrived.
+    ensure!(before - held().await? == on_rollup + wei(23));
     ensure!(alice.run(&(ending + &exiting)).await?.contains("nothing is left"));
+    cluster.say(&alice.run(&exiting_wallet).await?);
+    ensure!(l1.get_balance(RECIPIENT).await? == wei(3), "the wallet had 2 ether and 1 WETH");
 
     bob.expect(&format!("exit {by_config}"), 1, &["has no chain", "--from-l1"]).await?;
     bob.run("ande restore --config node.toml").await?;
     let contract = format!("exit {by_config} --account {GATE}");
-    bob.expect(&contract, 3, &["A contract cannot exit"]).await?;
+    bob.expect(&contract, 3, &["named no exit recipient", "ande owner refund"]).await?;
     // The unreadable pair stops no other payment.
     let exit = format!("exit {by_config} --token-bridge $CONSENSUS");
     bob.expect(&exit, 3, &["INCOMPLETE: cannot read the token bridge"]).await?;
@@ -212,8 +240,9 @@ async fn use_the_chain(cluster: &TestCluster, alice: &mut User, bob: &mut User) 
     let (contracts, token) = (addresses(cluster)?, cluster.cluster().contracts().token);
     alice.deposit(contracts.bridge, alice.address(), 30).await?;
     bob.deposit(contracts.bridge, bob.address(), 4).await?;
-    // That contract rejects ether, so the deposit waits at the gate.
+    // That contract rejects ether, so the gate sends the deposit back.
     alice.deposit(contracts.bridge, BEACON_ROOTS_ADDRESS, 1).await?;
+    alice.deposit(contracts.bridge, BURNER, 1).await?;
     let factory =
         AndeTokenFactory::new(contracts.token_factory.wrap_err("no factory")?, cluster.l1()?);
     alice.l1.send("createPair", factory.createPair(token).into_transaction_request()).await?;
@@ -224,8 +253,8 @@ async fn use_the_chain(cluster: &TestCluster, alice: &mut User, bob: &mut User) 
     arrived(cluster).await?;
     alice.send(TransactionRequest::default().with_to(gate.to).with_input(gate.input)).await?;
     alice.deposit_tokens(pair.tokenBridge, 100).await?;
-    // The pause keeps the validators from recording, so that the test chooses the exit block.
-    bridge(cluster)?.pause().send().await?.get_receipt().await?;
+    // The strike keeps the validators from recording, so that the test chooses the exit block.
+    alice.expect(&format!("strike {AS_GUARDIAN}"), 0, &["holds until"]).await?;
     arrived(cluster).await?;
 
     alice.send(TransactionRequest::default().with_to(bob.address()).with_value(wei(1))).await?;
@@ -236,6 +265,29 @@ async fn use_the_chain(cluster: &TestCluster, alice: &mut User, bob: &mut User) 
     let withdraw = AndeTokenGate::withdrawCall { to: bob.address(), amount: wei(4) };
     alice.send(call(pair.tokenGate, &withdraw, U256::ZERO)).await?;
     Ok(pair.tokenBridge)
+}
+
+/// Creates a contract wallet with 2 ether and 1 WETH, which names its recipient with the batch that
+/// the tutorial writes. The user keeps 2 WETH.
+async fn prepare_a_wallet(user: &mut User, naming: &str, checking: &str) -> Result<()> {
+    let create = TransactionRequest::default().with_deploy_code(WALLET_CODE);
+    user.send(create.with_value(wei(2))).await?;
+    let wallet = user.receipts.last().and_then(|it| it.contract_address).wrap_err("no wallet")?;
+    user.variables.insert("SAFE".into(), wallet.to_string());
+    user.send(TransactionRequest::default().with_to(WETH).with_value(wei(3))).await?;
+    let transfer = AndeTokenGate::transferCall { to: wallet, value: wei(1) };
+    user.send(call(WETH, &transfer, U256::ZERO)).await?;
+
+    let said = user.run(checking).await?;
+    ensure!(said.contains("has no exit recipient"), "{said}");
+    user.run(naming).await?;
+    let batch: Value = serde_json::from_slice(&fs::read(user.dir.join("recipient.json"))?)?;
+    ensure!(batch["transactions"][0]["to"] == GATE.to_string(), "{batch}");
+    let data: Bytes = serde_json::from_value(batch["transactions"][0]["data"].clone())?;
+    user.send(TransactionRequest::default().with_to(wallet).with_input(data)).await?;
+    let said = user.run(checking).await?;
+    ensure!(said.contains(&format!("is {RECIPIENT}")), "{said}");
+    Ok(())
 }
 
 /// Withdraws until a batch ends with a block that has a withdrawal, which that batch's message root
@@ -272,15 +324,25 @@ async fn fees(users: &[&User], height: u64) -> Result<(U256, U256)> {
 
 /// Deploys a second bridge, which gets a deposit of 2 ether and never a record.
 async fn deploy_unused_bridge(cluster: &TestCluster, user: &User) -> Result<Address> {
-    let committee = AndeBridge::Committee {
+    let committee = AndeBridgeProxy::Committee {
         keys: vec![user.address()],
         endpoints: vec![cluster.attester(0)?.rpc_url()],
         threshold: U256::ONE,
     };
-    let consensus = cluster.cluster().contracts().consensus;
-    let deployed =
-        AndeBridge::deploy(cluster.l1()?, consensus, 20, wei(1), committee, Address::ZERO);
-    let address = *deployed.await?.address();
+    let l1 = cluster.l1()?;
+    let code = AndeBridgeProxy::BridgeCode {
+        bridge: *AndeBridge::deploy(&l1).await?.address(),
+        attesters: *AndeAttesters::deploy(&l1).await?.address(),
+        exit: *AndeExit::deploy(&l1).await?.address(),
+    };
+    let terms = AndeBridgeProxy::BridgeTerms {
+        consensus: cluster.cluster().contracts().consensus,
+        delay: 20,
+        cap: wei(10),
+        capsTokens: false,
+        tokenFactory: Address::ZERO,
+    };
+    let address = *AndeBridgeProxy::deploy(&l1, code, terms, committee).await?.address();
     user.deposit(address, user.address(), 2).await?;
     Ok(address)
 }
@@ -295,8 +357,10 @@ async fn bridges_without_a_state(
     user.expect(&format!("end {flags} --yes"), 0, &["no record has become ready"]).await?;
     user.expect(&format!("exit {flags}"), 0, &["paid 2 ether"]).await?;
     ensure!(l1.get_balance(unused).await?.is_zero());
-    // This code responds to `state()`, and lacks the newer functions.
-    let _: Value = l1.raw_request("anvil_setCode".into(), json!([unused, "0x60805ff3"])).await?;
+    // This code responds to `state()`, names a successor, and lacks the newer functions.
+    let code = [&bytes!("60805ff363")[..], &LimitedBridge::successorCall::SELECTOR].concat();
+    let code = json!([unused, Bytes::from(code)]);
+    let _: Value = l1.raw_request("anvil_setCode".into(), code).await?;
     for command in ["end", "exit"] {
         user.expect(&format!("{command} {flags}"), 1, &["has no exit: it cannot be ended"]).await?;
     }

@@ -53,7 +53,7 @@ pub(super) async fn forge_root(
 }
 
 /// Shows that the attesters do not sign a settled forgery, that all nodes raise the alarm, and that
-/// the bridge pays nothing although nobody pauses it.
+/// the bridge pays nothing although nobody strikes.
 pub(super) async fn refuse(cluster: &TestCluster, forgery: &Forgery) -> Result<()> {
     let (bridge, index) = (bridge(cluster)?, forgery.theft.batchIndex);
     wait_until("the forged batch is final on L1", BUSY, async || {
@@ -77,9 +77,9 @@ pub(super) async fn refuse(cluster: &TestCluster, forgery: &Forgery) -> Result<(
     ensure!(unattested.starts_with(&AndeBridge::NotAttested::SELECTOR), "{unattested}");
     let unknown = revert_of(cluster, &forgery.theft).await?;
     ensure!(unknown.starts_with(&AndeBridge::UnknownRoot::SELECTOR), "{unknown}");
-    ensure!(bridge.pausedUntil().call().await? == 0, "somebody has paused the bridge");
+    ensure!(bridge.struckAt().call().await? == 0, "the guardian has struck");
     ensure!(bridge.provider().get_balance(THIEF).await?.is_zero());
-    cluster.say(&format!("forged batch {index}, no pause: {}", Reverted::decode(unattested)));
+    cluster.say(&format!("forged batch {index}, no strike: {}", Reverted::decode(unattested)));
     Ok(())
 }
 

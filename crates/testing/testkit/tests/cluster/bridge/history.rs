@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use alloy::{
-    primitives::{Bytes, U256},
+    primitives::{Address, Bytes, U256},
     providers::Provider as _,
     sol_types::SolCall as _,
 };
 use ande_client::{amount::wei, wait::wait_until};
-use ande_contracts::{AndeGate, AndeSequencerCoordinator};
-use ande_devnet::cli_binary;
+use ande_contracts::{AndeAdmin, AndeBridge, AndeGate, AndeSequencerCoordinator};
+use ande_devnet::{Account, cli_binary};
 use ande_execution::state::BLOCK_HASHES;
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, run_program};
@@ -18,8 +18,8 @@ use rand::{Rng as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::{Value, json};
 
 use super::{
-    INSIDE, OUTSIDE, addresses, arrived, bridge, deposit, gate,
-    invariants::{check_rewards, check_sums, collect_all, fund_rewards},
+    INSIDE, OUTSIDE, addresses, admin, arrived, bridge, deposit, gate,
+    invariants::{check_rewards, check_sums, fund_rewards},
     invented::attester_reports,
     mismatches, random,
 };
@@ -35,7 +35,7 @@ use crate::{
 enum Fault {
     Escape,
     Halt,
-    Pause,
+    Strike,
     Reorganisation,
     Coordinator,
 }
@@ -44,7 +44,7 @@ enum Fault {
 async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
     let mut random = random()?;
     let mut faults =
-        [Fault::Escape, Fault::Halt, Fault::Pause, Fault::Reorganisation, Fault::Coordinator];
+        [Fault::Escape, Fault::Halt, Fault::Strike, Fault::Reorganisation, Fault::Coordinator];
     faults.shuffle(&mut random);
     // Epochs of half a minute, so that the faults fall into paid ones.
     let heartbeat = Duration::from_millis(700);
@@ -75,7 +75,6 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
             let _endpoint = begin_without_old_logs(cluster, 3).await?;
             withdraw(cluster, wei(50)).await?;
             claim_all(cluster, 3).await?;
-            collect_all(cluster).await?;
             cluster.say(&format!("after restore and snapshots: {}", check_sums(cluster).await?));
             forge_deposit(cluster).await
         })
@@ -91,9 +90,10 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
         let next = AndeSequencerCoordinator::deploy(cluster.l1()?, *contract.address()).await?;
         send(cluster, &consensus, &["proposeCoordinator(address)", &next.address().to_string()])
             .await?;
-        wait_final(cluster, cluster.height().await).await?;
-        cluster.pass_on_l1(HOUR * 24 * 35).await?;
-        wait_final(cluster, cluster.height().await + 1).await?;
+        // The notice takes 35 days, and a proposal that only the attesters approve takes 14.
+        pass_days(cluster, 20).await?;
+        propose_to_follow(cluster, *next.address()).await?;
+        pass_days(cluster, 15).await?;
     }
     // Nobody posts: both get into blocks that are in no batch.
     cluster.fund_nodes(0).await?;
@@ -117,11 +117,15 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
             cluster.pass_on_l1(HOUR * 25).await?;
             send(cluster, &consensus, &["declareHalt()"]).await?;
         }
-        Fault::Pause => send(cluster, &bridge, &["pause()"]).await?,
+        Fault::Strike => send(cluster, &bridge, &["strike(uint64)", "0"]).await?,
         Fault::Reorganisation => {
             cluster.l1()?.raw_request("anvil_reorg".into(), json!([2, []])).await?
         }
-        Fault::Coordinator => send(cluster, &consensus, &["acceptCoordinator()"]).await?,
+        Fault::Coordinator => {
+            send(cluster, &consensus, &["acceptCoordinator()"]).await?;
+            ensure!(deposit(cluster, 0).await.is_err(), "a deposit went to the old coordinator");
+            send(cluster, &admin(cluster).await?.to_string(), &["execute(uint64)", "1"]).await?;
+        }
     }
     cluster.fund_nodes(100).await?;
     (0..cluster.size()).try_for_each(|node| cluster.restart(node))?;
@@ -132,12 +136,50 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
         in_era(cluster, era + 1, first).await?;
     }
     arrived(cluster).await?;
-    if fault == Fault::Pause {
-        // I7: nobody ends the pause.
+    if fault == Fault::Strike {
         wait_final(cluster, cluster.height().await).await?;
-        cluster.pass_on_l1(HOUR * 24 * 7).await?;
+        ensure!(deposit(cluster, 0).await.is_err(), "a deposit passed the strike");
+        send(cluster, &bridge, &["lift()"]).await?;
     }
     claim_all(cluster, 0).await
+}
+
+/// Passes days on L1, and waits until a ready record is recent again. Nodes would reject
+/// transactions after 21 days without such a record.
+async fn pass_days(cluster: &TestCluster, days: u32) -> Result<()> {
+    wait_final(cluster, cluster.height().await).await?;
+    let bridge = bridge(cluster)?;
+    let before = bridge.endsAt().call().await?;
+    cluster.pass_on_l1(HOUR * 24 * days).await?;
+    wait_final(cluster, cluster.height().await + 1).await?;
+    // A bridge without a deposit has no end.
+    if before.is_zero() {
+        return Ok(());
+    }
+    let postponed = before + U256::from((HOUR * 24 * days).as_secs());
+    wait_until("new records postpone the end", BUSY, async || {
+        cluster.pass_on_l1(HOUR / 180).await?;
+        Ok((bridge.endsAt().call().await? >= postponed).then_some(()))
+    })
+    .await?;
+    wait_final(cluster, cluster.height().await + 1).await
+}
+
+/// The owner proposes that the bridge uses the next coordinator, and the attester approves.
+async fn propose_to_follow(cluster: &TestCluster, next: Address) -> Result<()> {
+    let (url, attester) = (cluster.cluster().l1_url(), cluster.attester_key(0)?);
+    let data = Bytes::from(AndeBridge::setCoordinatorCall { next }.abi_encode());
+    let calls = format!("[({},{data})]", addresses(cluster)?.bridge);
+    let admin = admin(cluster).await?;
+    send(cluster, &admin.to_string(), &["propose((address,bytes)[])", &calls]).await?;
+    Account::bank(&url)?.send_ether(attester.address(), wei(1)).await?;
+    let attester = Account::new(&url, attester)?;
+    let (attesters, approve) = (1, 1);
+    let admin = AndeAdmin::new(admin, attester.provider());
+    attester
+        .send("vote", admin.vote(1, attesters, approve).into_transaction_request())
+        .await
+        .map(drop)
 }
 
 /// Has a node begin with a state, over an endpoint that has no event of an era, a coordinator or a deposit so far.

@@ -1,23 +1,16 @@
 //! The invariants of `docs/spec/bridge.md`, read from both chains of a cluster.
 
-use std::io::Write as _;
-
-use alloy::{primitives::U256, providers::Provider as _, rpc::types::Log};
-use ande_client::{amount::wei, wait::wait_until};
+use alloy::{primitives::U256, providers::Provider as _};
+use ande_client::amount::wei;
 use ande_contracts::{AndeRewards, AndeToken};
-use ande_devnet::{Account, BANK_KEY, cli_binary, fund};
+use ande_devnet::{Account, fund};
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
-use tokio::process::Command;
 
 use super::{INSIDE, OUTSIDE, addresses, bridge, gate, mismatches};
-use crate::{
-    devnet::BUSY,
-    eras::{HOUR, send},
-    rebuild::wait_final,
-};
+use crate::{eras::send, rebuild::wait_final};
 
 const PER_EPOCH: u64 = 1_000_003;
 
@@ -28,15 +21,11 @@ pub(super) async fn check_sums(cluster: &TestCluster) -> Result<String> {
     let deposits = bridge.Sent_filter().from_block(0).query().await?;
     let withdrawals = gate.Sent_filter().from_block(0).query().await?;
     let deposited: U256 = deposits.iter().map(|(sent, _)| sent.amount).sum();
-    let owed = bridge.owed(OUTSIDE).call().await?;
-    let withdrawn: U256 = withdrawals.iter().map(|(sent, _)| sent.amount).sum::<U256>() - owed;
+    let withdrawn: U256 = withdrawals.iter().map(|(sent, _)| sent.amount).sum();
     let has = (l2.get_balance(INSIDE).await?, l1.get_balance(OUTSIDE).await?);
     ensure!(has == (deposited, withdrawn), "users have {has:?} of {deposited} and {withdrawn}");
-    let held = l1.get_balance(*bridge.address()).await? - owed;
-    ensure!(
-        held + owed == deposited - withdrawn && held + l2.get_balance(GATE).await? == reserve,
-        "I1"
-    );
+    let held = l1.get_balance(*bridge.address()).await?;
+    ensure!(held == deposited - withdrawn && held + l2.get_balance(GATE).await? == reserve, "I1");
     let mut burnt = U256::ZERO;
     for (number, (received, log)) in (0..).zip(gate.Received_filter().from_block(0).query().await?)
     {
@@ -53,62 +42,11 @@ pub(super) async fn check_sums(cluster: &TestCluster) -> Result<String> {
     }
     let alarms = cluster.attester_counter(0, "ande_bridge_mismatches_total").await?;
     ensure!(alarms == 0, "I5, by the attester");
-    check_days(cluster).await?;
     Ok(format!(
         "{} deposits, {} withdrawals, {held} wei held and as many on the rollup",
         deposits.len(),
         withdrawals.len()
     ))
-}
-
-/// I6: a day releases a tenth of what was held at its first payment, or 10 ether. A released debt may
-/// be collected on a later day.
-async fn check_days(cluster: &TestCluster) -> Result<()> {
-    let bridge = bridge(cluster)?;
-    let deposits = bridge.Sent_filter().from_block(0).query().await?;
-    let place = |log: &Log| (log.block_number, log.log_index);
-    let (mut today, mut left, mut paid) = (0, U256::ZERO, U256::ZERO);
-    let mut owed = U256::ZERO;
-    for (payment, log) in bridge.Paid_filter().from_block(0).query().await? {
-        let day = log.block_timestamp.wrap_err("of no time")? / 86_400;
-        if day != today {
-            let before = deposits.iter().filter(|(_, sent)| place(sent) < place(&log));
-            let held = before.map(|(sent, _)| sent.amount).sum::<U256>() - paid;
-            (today, left) = (day, left.min(owed) + wei(10).max(held / U256::from(10)));
-        }
-        left = left.checked_sub(payment.paid).wrap_err("I6")?;
-        paid += payment.paid;
-        if payment.to == OUTSIDE {
-            owed = payment.owed;
-        }
-    }
-    Ok(())
-}
-
-/// I7: what the limit has held back of the last withdrawal gets out, with 10 ether a day or more.
-pub(super) async fn collect_all(cluster: &TestCluster) -> Result<()> {
-    let (bridge, last) = (bridge(cluster)?, gate(cluster)?.sent().call().await? - 1);
-    let mut owed = bridge.owed(OUTSIDE).call().await?;
-    ensure!(!owed.is_zero(), "the limit has held nothing back");
-    let mut key = tempfile::NamedTempFile::new()?;
-    key.write_all(BANK_KEY.as_bytes())?;
-    let (l1, l2) = (cluster.cluster().l1_url(), cluster.node(0)?.rpc_url());
-    let mut claim = Command::new(cli_binary()?);
-    claim.args(["bridge", "claim", &last.to_string(), "--wait", "--l1-rpc", &l1, "--node", &l2]);
-    claim.arg("--key").arg(key.path());
-    while !owed.is_zero() {
-        let backlog = bridge.backlog().call().await?;
-        cluster.pass_on_l1(HOUR * 24).await?;
-        wait_until("a validator applies the new day's limit", BUSY, async || {
-            Ok((backlog.is_zero() || bridge.backlog().call().await? < backlog).then_some(()))
-        })
-        .await?;
-        let claimed = claim.output().await?;
-        let before = std::mem::replace(&mut owed, bridge.owed(OUTSIDE).call().await?);
-        ensure!(claimed.status.code() == Some(if owed.is_zero() { 0 } else { 3 }), "{claimed:?}");
-        ensure!(owed <= before.saturating_sub(wei(10)), "I7");
-    }
-    Ok(())
 }
 
 /// Makes program 1, and returns its first epoch.

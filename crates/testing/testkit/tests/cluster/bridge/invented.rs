@@ -72,7 +72,8 @@ async fn the_guardian_learns_the_last_block_before_an_invented_deposit() -> Resu
         .await
 }
 
-/// The validators record the state although no withdrawal waits, and do so again after a strike.
+/// The validators record the state although no withdrawal waits, and do so again once a
+/// strike is lifted.
 async fn record_again_after_a_strike(cluster: &TestCluster) -> Result<()> {
     let bridge = bridge(cluster)?;
     let recorded = async |count: usize| {
@@ -84,7 +85,8 @@ async fn record_again_after_a_strike(cluster: &TestCluster) -> Result<()> {
     };
     let struck = recorded(1).await?;
     let strike = bridge.strike(struck).send().await?.get_receipt().await?;
-    ensure!(strike.status() && recorded(2).await? >= struck);
+    let lift = bridge.lift().send().await?.get_receipt().await?;
+    ensure!(strike.status() && lift.status() && recorded(2).await? >= struck);
     let newest: Value = cluster.rpc(0)?.call("ande_getBridgeRecord", json!([])).await?;
     let attester = cluster.attester(0)?.rpc()?;
     let signed = wait_until("the attester signs the newest settled batch", BUSY, async || {

@@ -50,7 +50,12 @@ fn bridge(cluster: &TestCluster) -> Result<AndeBridgeInstance<DynProvider>> {
     Ok(AndeBridgeInstance::new(addresses(cluster)?.bridge, cluster.l1()?))
 }
 
-/// The same on the rollup.
+/// Returns the address of the bridge's `AndeAdmin`.
+async fn admin(cluster: &TestCluster) -> Result<Address> {
+    Ok(bridge(cluster)?.admin().call().await?)
+}
+
+/// The gate on the rollup, with the key of the bank.
 fn gate(cluster: &TestCluster) -> Result<AndeGateInstance<DynProvider>> {
     Ok(AndeGateInstance::new(GATE, Account::bank(&cluster.node(0)?.rpc_url())?.provider().clone()))
 }

@@ -12,13 +12,13 @@ use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 
 use super::{
-    addresses,
+    addresses, admin,
     documented::{Reader, blocks},
 };
-use crate::{devnet::BUSY, eras::HOUR};
+use crate::{devnet::BUSY, eras::send};
 
-/// The withdrawal of `QuirkyToken`, which exceeds that token's daily limit.
-const LIMITED: u64 = 1;
+/// The withdrawal of `QuirkyToken`.
+const OF_QUIRKY: u64 = 1;
 /// The tutorial's shell function, for commands that run in a shell of their own.
 const FUNCTION: &str = r#"bridge() { ande bridge "$@" --node $L2 --l1-rpc $L1; }"#;
 
@@ -28,7 +28,7 @@ async fn shell(reader: &Reader, commands: &str) -> Result<String> {
 }
 
 /// Checks that a command prints these words, and no escape character.
-async fn says(reader: &Reader, command: &str, words: &str) -> Result<()> {
+pub(super) async fn says(reader: &Reader, command: &str, words: &str) -> Result<()> {
     let said = shell(reader, &format!("bridge {command} || echo exit code $?")).await?;
     ensure!(said.contains(words) && !said.contains('\x1b'), "{command}: {said:?}");
     Ok(())
@@ -67,19 +67,34 @@ pub(super) async fn both_ways(cluster: &mut TestCluster, reader: &mut Reader) ->
         ensure!(listed[0][field] == serde_json::to_value(wei(95))?, "{listed}");
     }
 
-    // A day releases a tenth of the 100 tokens.
-    says(reader, &format!("claim {LIMITED} --key my.key --wait"), "exit code 3").await?;
-    says(reader, &format!("claim {LIMITED} --key my.key"), "claimed; 30.5 \"Q").await?;
-    ensure!(l1_balance(cluster, reader, "QUIRKY").await? == U256::from(910_000_000));
+    says(reader, &format!("claim {OF_QUIRKY} --key my.key --wait"), "withdrawal 1: claimed\n")
+        .await?;
+    ensure!(l1_balance(cluster, reader, "QUIRKY").await? == U256::from(940_500_000));
 
     let printed = shell(reader, &dry_run).await?;
     let (deposit, withdrawal) = printed.trim().split_once('\n').wrap_err("not two commands")?;
     ensure!(withdrawal.contains("--gas-limit 1000000"), "{withdrawal}");
     reader.run(&format!("{deposit} --private-key $KEY\n{withdrawal} --private-key $KEY")).await?;
     ensure!(l1.get_balance(bridge).await? == parse_ether("2.5")?);
-    says(reader, "claim 3 --key my.key --wait", "withdrawal 3: claimed\n").await?;
+    deposit_to_a_rejecting_recipient(reader).await?;
+    for number in [3, 4] {
+        let claim = format!("claim {number} --key my.key --wait");
+        says(reader, &claim, &format!("withdrawal {number}: claimed\n")).await?;
+    }
     ensure!(l1.get_balance(bridge).await? == wei(2));
-    rejections(reader).await
+    rejections(reader).await?;
+    deposits_respect_the_owner(cluster, reader).await
+}
+
+/// The gate sends the deposit back to the reader as withdrawal 4.
+async fn deposit_to_a_rejecting_recipient(reader: &Reader) -> Result<()> {
+    // That contract of the rollup rejects a call without data.
+    let deposit = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
+    says(reader, &deposit, "rejects ether").await?;
+    says(reader, &format!("{deposit} --force"), "ande bridge claim 4\nexit code 3").await?;
+    let returned = json(reader, "status --withdrawal 4").await?;
+    ensure!(returned["message"]["to"] == serde_json::to_value(reader.address)?, "{returned}");
+    Ok(())
 }
 
 /// Finishes a pair that exists only on L1, and deposits despite a leftover allowance.
@@ -123,17 +138,17 @@ async fn deposit_quirky_token(cluster: &TestCluster, reader: &mut Reader) -> Res
     says(reader, "tokens --account $ME", "900 \"Q").await
 }
 
-/// Starts the withdrawal [`LIMITED`], whose root nobody can record while the attester is down.
+/// Starts the withdrawal [`OF_QUIRKY`], whose root nobody can record while the attester is down.
 async fn withdraw_without_attesters(cluster: &mut TestCluster, reader: &Reader) -> Result<()> {
     cluster.stop_attester(0).await?;
     says(reader, "withdraw 40.5 --token $QUIRKY --key my.key", "withdrawal 1: sent").await?;
-    let status = format!("status --withdrawal {LIMITED}");
+    let status = format!("status --withdrawal {OF_QUIRKY}");
     wait_until("the withdrawal is posted", BUSY, async || {
         Ok((json(reader, &status).await?["state"] == "posted").then_some(()))
     })
     .await?;
     says(reader, &status, "waits for attesters").await?;
-    says(reader, &format!("claim {LIMITED} --key my.key"), "exit code 1").await?;
+    says(reader, &format!("claim {OF_QUIRKY} --key my.key"), "exit code 1").await?;
     record_at_own_cost(cluster, reader).await
 }
 
@@ -149,7 +164,7 @@ async fn record_at_own_cost(cluster: &mut TestCluster, reader: &Reader) -> Resul
         set_balance(validator, U256::ZERO).await?;
     }
     cluster.restart_attester(0)?;
-    let claim = format!("claim {LIMITED} --key my.key");
+    let claim = format!("claim {OF_QUIRKY} --key my.key");
     let done = wait_until("the attester signs", BUSY, async || Ok(json(reader, &claim).await.ok()))
         .await?;
     cluster.say(&format!(
@@ -165,8 +180,6 @@ async fn record_at_own_cost(cluster: &mut TestCluster, reader: &Reader) -> Resul
 
 async fn rejections(reader: &Reader) -> Result<()> {
     let blocked = "0x000000000000000000000000000000000000dead";
-    // That contract of the rollup rejects a call without data.
-    let rejected = format!("deposit 0.1 --to {BEACON_ROOTS_ADDRESS} --key my.key --wait");
     for (command, words) in [
         ("claim 0 --key my.key", "is claimed"),
         ("status --withdrawal 2", "claimed\n"),
@@ -177,29 +190,28 @@ async fn rejections(reader: &Reader) -> Result<()> {
         ("status --deposit 0x12", "exit code 2"),
         ("add-token $ME --key my.key", "not an ERC-20 token"),
         ("deposit 0.0000001 --token $QUIRKY --key my.key", "6 decimals"),
-        ("deposit 911 --token $QUIRKY --key my.key", "has only 910"),
+        ("deposit 941 --token $QUIRKY --key my.key", "has only 940.5"),
         ("withdraw 60 --token $QUIRKY --key my.key", "has only 59.5"),
         ("withdraw 1 --token $QUIRKY --to $QUIRKY --key my.key", "a contract of the token"),
         (&format!("withdraw 1 --token $QUIRKY --to {blocked} --key my.key"), "stay locked"),
-        (&rejected, "rejects ether"),
+        ("exit-recipient $CONSENSUS --key my.key", "rejects ether"),
     ] {
         says(reader, command, words).await?;
     }
-    let said = shell(reader, &format!("bridge {rejected} --force || echo exit code $?")).await?;
-    ensure!(said.contains("its recipient rejected it") && said.contains("exit code 3"), "{said}");
-
-    let set = "cast send $BRIDGE --rpc-url $L1 --private-key $OWNER 'setVerifier(address)'";
-    reader.run(&format!("{set} $CONSENSUS")).await?;
-    says(reader, "status", "NEXT VERIFIER").await?;
-    says(reader, "deposit 1 --key my.key", "another verifier").await?;
-    reader.run(&format!("{set} {}", Address::ZERO)).await.map(drop)
+    Ok(())
 }
 
-/// Collects a part of the debt of [`LIMITED`]. This moves L1's clock, so it runs last.
-pub(super) async fn collect_tokens(cluster: &TestCluster, reader: &Reader) -> Result<()> {
-    cluster.pass_on_l1(HOUR * 24).await?;
-    let before = l1_balance(cluster, reader, "QUIRKY").await?;
-    says(reader, &format!("claim {LIMITED} --key my.key"), "claimed; 21.5 \"Q").await?;
-    ensure!(l1_balance(cluster, reader, "QUIRKY").await? - before == U256::from(9_000_000));
-    Ok(())
+/// A deposit stops at the owner's cap, and needs `--force` while a proposal is open.
+async fn deposits_respect_the_owner(cluster: &TestCluster, reader: &Reader) -> Result<()> {
+    let (bridge, ether) = (addresses(cluster)?.bridge.to_string(), Address::ZERO.to_string());
+    send(cluster, &bridge, &["setCap(address,uint256)", &ether, "3ether"]).await?;
+    says(reader, "status", "with a deposit cap of 3").await?;
+    says(reader, "deposit 1.5 --key my.key", "`ande owner cap`").await?;
+
+    let admin = admin(cluster).await?.to_string();
+    send(cluster, &admin, &["propose((address,bytes)[])", &format!("[({bridge},0x)]")]).await?;
+    says(reader, "status", "awaits approval").await?;
+    says(reader, "deposit 1 --key my.key", "proposal 1 is open").await?;
+    says(reader, "deposit 1 --key my.key --force --dry-run", "cast send").await?;
+    send(cluster, &admin, &["withdraw(uint64)", "1"]).await
 }

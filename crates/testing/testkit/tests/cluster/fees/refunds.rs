@@ -36,7 +36,7 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
         .observed(async |cluster| {
             let (price, rpc) = (L1Price::hold(cluster, GWEI).await?, users::client(cluster, 0)?);
             posting_keys::switch_all(cluster).await?;
-            ensure!(bridge(cluster)?.pause().send().await?.get_receipt().await?.status());
+            ensure!(bridge(cluster)?.strike(0).send().await?.get_receipt().await?.status());
             let debt = wait_until("the fund is empty and in debt", BUSY, async || {
                 let available = fund::ask(&rpc, AndeFees::availableCall {}).await?;
                 let debt = fund::ask(&rpc, AndeFees::debtCall {}).await?;
@@ -45,12 +45,12 @@ async fn faults_stop_no_block_and_refunds_reach_l1_once_afterwards() -> Result<(
             .await?;
             users::force(cluster, &[Action::Transfer]).await?;
             cluster.say(&format!(
-                "a forced transaction ran with the bridge paused and a debt of {} gwei",
+                "a forced transaction ran during a strike and with a debt of {} gwei",
                 debt / GWEI
             ));
             miss_a_day_of_l1(cluster, &rpc, &price).await?;
 
-            ensure!(bridge(cluster)?.unpause().send().await?.get_receipt().await?.status());
+            ensure!(bridge(cluster)?.lift().send().await?.get_receipt().await?.status());
             let first = l1_head(cluster).await?;
             sponsor(cluster, &rpc).await?;
             collect_across_restarts(cluster, &rpc, first).await?;
