@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {RLP} from "@openzeppelin/contracts/utils/RLP.sol";
 
-import {DayLimit} from "../../src/bridge/DayLimit.sol";
 import {StateProofs} from "../../src/bridge/StateProofs.sol";
 import {TestBase} from "../utils/TestBase.sol";
 import {Trie} from "../utils/Trie.sol";
-import {VM} from "../utils/Vm.sol";
 
 contract TrieReader is StateProofs {
     function read(bytes32 root, bytes32 key, bytes[] calldata proof) external view returns (bytes memory) {
@@ -16,25 +13,8 @@ contract TrieReader is StateProofs {
     }
 }
 
-contract Limited is DayLimit(100) {
-    uint256 public held = 10_000;
-
-    function pay(address to, uint256 amount) external returns (uint256 paid) {
-        paid = _grant(to, amount);
-        held -= paid;
-    }
-
-    function _held() internal view override returns (uint256) {
-        return held;
-    }
-
-    function _isUnlimited() internal pure override returns (bool) {
-        return false;
-    }
-}
-
 /// @title BridgePartsTest
-/// @notice Trie proofs and the daily limit, against plain reference models.
+/// @notice Trie proofs, against a plain reference model.
 contract BridgePartsTest is TestBase {
     /// @dev Keys with few distinct nibbles, which give extension nodes, embedded nodes and empty children.
     function _key(uint256 bits) private pure returns (bytes32) {
@@ -88,39 +68,5 @@ contract BridgePartsTest is TestBase {
             } catch {}
         }
         assertGt(successes, 0, "enough gas was tried");
-    }
-
-    /// @dev The reference model: a queue of claims, from whose front each day's limit is released.
-    struct Model {
-        uint256[40] who;
-        uint256[40] waiting;
-        uint256[3] released;
-        uint256 unreleased;
-        uint256 left;
-    }
-
-    /// R118, R154.
-    function testFuzz_dayLimit_equalsAQueue(uint256 seed) external {
-        (Limited limited, uint256 time) = (new Limited(), 1 days);
-        Model memory model;
-        model.unreleased = limited.held();
-        for (uint256 step = 0; step < 40; ++step) {
-            seed = uint256(keccak256(abi.encode(seed)));
-            if (step == 0 || seed % 5 == 0) {
-                VM.warp(time += 1 days);
-                model.left = Math.max(model.unreleased / 10, 100);
-            }
-            (uint256 who, uint256 amount) = ((seed >> 8) % 3, step < 14 ? (seed >> 16) % 700 : 0);
-            (model.who[step], model.waiting[step]) = (who, amount);
-            for (uint256 i = 0; i <= step; ++i) {
-                uint256 part = Math.min(model.waiting[i], model.left);
-                model.waiting[i] -= part;
-                model.left -= part;
-                model.unreleased -= part;
-                model.released[model.who[i]] += part;
-            }
-            assertEq(limited.pay(address(uint160(who)), amount), model.released[who], "paid");
-            model.released[who] = 0;
-        }
     }
 }

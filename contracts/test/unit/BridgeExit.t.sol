@@ -4,6 +4,7 @@ pragma solidity ^0.8.28;
 import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
 
 import {AndeExit} from "../../src/bridge/AndeExit.sol";
+import {AndeGate} from "../../src/bridge/AndeGate.sol";
 import {
     AlreadyClaimed,
     AlreadyExited,
@@ -17,9 +18,8 @@ import {
     UnknownRoot
 } from "../../src/bridge/Message.sol";
 import {TooEarly, Unauthorized} from "../../src/consensus/AndeErrors.sol";
+import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {ExitFixture} from "../utils/ExitFixture.sol";
-import {Recipient} from "../utils/Recipient.sol";
-import {Successor} from "../utils/Successor.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title BridgeExitTest
@@ -48,9 +48,7 @@ contract BridgeExitTest is ExitFixture {
     }
 
     function _die() private {
-        record(postState());
-        pass(30 days);
-        bridge.end();
+        endBridge();
         // The test has one EVM for both chains.
         VM.deal(INSIDE, 0);
     }
@@ -65,63 +63,105 @@ contract BridgeExitTest is ExitFixture {
     }
 
     /// R150.
-    function test_end_thirtyDaysAfterTheLastReadyRecord() external {
+    function test_end_ninetyDaysAfterTheLastReadyRecord() external {
         pass(100 days);
         assertEq(_end(), TooEarly.selector, "nothing was ever deposited");
         _fill();
-        assertEq(bridge.endsAt(), clock + 30 days, "from the first deposit");
-        pass(20 days);
+        uint256 start = clock;
+        pass(10 days);
+        deposit(INSIDE, 1);
+        settle();
+        assertEq(bridge.endsAt(), start + 90 days, "from the first deposit, as the first record has no time");
+        pass(9 days);
         Headers memory h = postState();
         record(h);
-        pass(30 days - 1);
+        assertEq(bridge.endsAt(), start + 90 days, "a record that is not ready");
+        pass(DAY);
+        assertEq(bridge.endsAt(), start + 100 days, "from the note of the first record");
+        setTime(start + 100 days - 1);
         assertEq(_end(), TooEarly.selector, "too early");
-        assertEq(exitError(etherExit(INSIDE)), BridgeNotEnded.selector, "no exit yet");
         uint64 unready = record(post("forged", "forged"));
-        pause();
         pass(1);
-        assertEq(_end(), 0, "in a pause, and despite a record that is not ready");
+        assertEq(errorAs(USER, address(bridge), abi.encodeCall(bridge.end, ())), 0, "by anyone");
+        assertEq(bridge.exit().endedAt(), clock, "the time of the end");
         pass(DAY);
         (, bytes32 stateRoot) = bridge.exitState();
         assertTrue(stateRoot == h.roots.stateRoot && bridge.exit().stateRoot() == stateRoot, "the ready state");
         assertEq(refusal(stealing(Message(0, USER, USER, 1, ""), unready)), UnknownRoot.selector, "removed");
         assertEq(_end(), BridgeEnded.selector, "once");
-        assertEq(refusal(abi.encodeCall(bridge.deposit, (INSIDE))), BridgeEnded.selector, "deposit");
-        assertEq(refusal(recording(attest(post("root")))), BridgeEnded.selector, "record");
-        pass(100 days);
+        lift();
         VM.expectRevert(BridgeEnded.selector);
-        pause();
+        bridge.deposit{value: 1 ether}(INSIDE);
+        assertEq(refusal(recording(attest(post("root")))), BridgeEnded.selector, "record");
     }
 
     /// R150.
     function test_end_isNotPostponedByOldOrFutureBlocks() external {
         _fill();
-        (uint256 start, Headers memory first, Headers memory second) = (clock, post(0), post(0));
-        record(first);
-        pass(28 days);
-        record(second);
         pass(DAY);
-        assertEq(bridge.endsAt(), start + 30 days, "an old block shows no life");
+        uint256 noted = clock;
+        record(post(0));
+        Headers[3] memory old = [post(0), post(0), post(0)];
+        for (uint256 i = 0; i < old.length; ++i) {
+            pass(20 days);
+            record(old[i]);
+            pass(DAY);
+            assertEq(bridge.endsAt(), noted + 90 days, "an old batch shows no life");
+        }
         uint256 today = clock;
         clock += 1000 days;
         Headers memory future = post(0);
         setTime(today);
         record(future);
         pass(DAY);
-        assertEq(bridge.endsAt(), today + 30 days, "a future block counts as recorded");
+        assertEq(bridge.endsAt(), noted + 110 days, "a new batch counts from the last note, whatever its timestamp");
     }
 
     /// R150.
-    function test_end_cancelsTheNotices() external {
+    function testFuzz_end_isAtMostNinetyDaysAfterTheBatchOfTheLastReadyRecord(uint256 seed) external {
+        deposit(INSIDE, 1);
+        Headers[] memory posted = new Headers[](24);
+        // By height, which is 2 for the first of these batches. Height 0 stands for the first deposit.
+        uint256[26] memory acceptedAt;
+        acceptedAt[0] = clock;
+        (uint256 count, uint256 due) = (0, 0);
+        for (uint256 step = 0; step < posted.length; ++step) {
+            seed = uint256(keccak256(abi.encode(seed)));
+            if (count == 0 || seed % 8 < 3) {
+                posted[count] = attest(post(0));
+                acceptedAt[posted[count++].batch.endHeight] = clock;
+            } else if (seed % 8 < 7) {
+                refusal(recording(posted[count - 1 - (seed >> 8) % 3 % count]));
+            } else {
+                strike(0);
+                lift();
+            }
+            pass((seed >> 16) % 2 days);
+            (uint64 height,) = bridge.exitState();
+            assertLe(bridge.endsAt(), acceptedAt[height] + 90 days, "not after the batch was accepted");
+            assertLe(due, bridge.endsAt(), "the end never comes forward");
+            due = bridge.endsAt();
+        }
+    }
+
+    /// R151.
+    function test_noExit_beforeTheEnd() external {
         _fill();
-        Successor next = new Successor(address(bridge));
-        bridge.setSuccessor(address(next));
-        bridge.setVerifier(next);
-        _die();
-        pass(60 days);
-        assertEq(refusal(abi.encodeCall(bridge.move, ())), TooEarly.selector, "move");
-        assertEq(address(bridge.verifier()), address(attesters), "verifier");
-        assertEq(refusal(abi.encodeCall(bridge.setSuccessor, (address(next)))), BridgeEnded.selector, "successor");
-        assertEq(refusal(abi.encodeCall(bridge.setVerifier, (next))), BridgeEnded.selector, "verifier");
+        withdraw(OUTSIDE, 1);
+        Message memory late = deposit(INSIDE, 1);
+        record(postState());
+        pass(DAY);
+        bytes[6] memory exits = [
+            etherExit(INSIDE),
+            wrappedExit(INSIDE),
+            tokenExit(INSIDE),
+            recipientProof(INSIDE),
+            messageExit(withdrawals[0]),
+            depositExit(late)
+        ];
+        for (uint256 i = 0; i < exits.length; ++i) {
+            assertEq(exitError(exits[i]), BridgeNotEnded.selector, "too early");
+        }
     }
 
     /// R150.
@@ -129,7 +169,7 @@ contract BridgeExitTest is ExitFixture {
         _fill();
         record(postState());
         for (uint256 halts = 0; halts < 4; ++halts) {
-            pass(8 days);
+            pass(23 days);
             consensus.declareHalt();
             relaunch();
         }
@@ -143,13 +183,19 @@ contract BridgeExitTest is ExitFixture {
     function test_G9_withoutOwnerAndGuardian_holdersStillExit() external {
         _fill();
         Ownable(address(consensus)).renounceOwnership();
+        assertEq(
+            errorAs(GUARDIAN, address(bridge), abi.encodeCall(bridge.strike, (0))), Unauthorized.selector, "strike"
+        );
+        assertEq(refusal(abi.encodeCall(bridge.setCap, (address(0), 1))), Unauthorized.selector, "cap");
+        bytes memory proposing = abi.encodeCall(admin.propose, (new AndeAdmin.Call[](1)));
+        assertEq(errorOf(address(admin), proposing), Unauthorized.selector, "proposal");
         _die();
         assertEq(exitError(etherExit(INSIDE)), 0, "the exit");
         assertEq(INSIDE.balance, 1000 ether, "paid");
     }
 
     /// R151.
-    function test_exit_paysBalancesDebtsAndWithdrawals_toTheWei() external {
+    function test_exit_paysBalancesAndWithdrawals_toTheWei() external {
         _fill();
         withdraw(OUTSIDE, 300 ether);
         withdraw(OUTSIDE, 20 ether);
@@ -164,8 +210,6 @@ contract BridgeExitTest is ExitFixture {
         tokenGate.withdraw(OUTSIDE, 4e18);
         _die();
 
-        bridge.collect(OUTSIDE);
-        tokenBridge.collect(OUTSIDE);
         assertEq(exitError(messageExit(withdrawals[0])), AlreadyClaimed.selector, "claimed before the end");
         claim(1, index);
         assertEq(exitError(messageExit(withdrawals[1])), AlreadyClaimed.selector, "claimed after the end");
@@ -175,7 +219,7 @@ contract BridgeExitTest is ExitFixture {
         assertEq(exitError(messageExit(withdrawals[3])), BadProof.selector, "altered");
         _paysOnce(etherExit(INSIDE), AlreadyExited.selector);
         _paysOnce(tokenExit(INSIDE), AlreadyExited.selector);
-        _paysOnce(tokenExit(TOKENS_ONLY), AlreadyExited.selector);
+        assertEq(exitErrorAs(TOKENS_ONLY, TOKENS_ONLY, tokenExit(TOKENS_ONLY)), 0, "a holder without an account");
         assertEq(exitError(etherExit(USER)), BadProof.selector, "no account");
 
         assertTrue(OUTSIDE.balance == 323 ether && INSIDE.balance == 677 ether, "ether");
@@ -186,10 +230,8 @@ contract BridgeExitTest is ExitFixture {
     /// R151.
     function test_exit_returnsDepositsThatNeverArrived() external {
         _fill();
-        Recipient rejecting = new Recipient();
-        rejecting.behave(Recipient.Manner.RevertsWithMuch, "");
-        Message memory waiting = deposit(address(rejecting), 2 ether);
-        deliver();
+        VM.etch(USER, hex"5b5f56");
+        Message memory waiting = depositThatWaits(USER, 2 ether);
         Message memory late = deposit(INSIDE, 5 ether);
         tokenBridge.deposit{value: 0.001 ether}(INSIDE, 7e18);
         _die();
@@ -211,7 +253,7 @@ contract BridgeExitTest is ExitFixture {
     function test_exit_returnsTheFirstDeposit_withOrWithoutARecord() external {
         Message memory first = deposit(INSIDE, 1 ether);
         uint256 snapshot = VM.snapshotState();
-        pass(30 days);
+        pass(90 days);
         bridge.end();
         _paysOnce(depositExit(first), AlreadyExited.selector);
         VM.revertToState(snapshot);
@@ -219,22 +261,26 @@ contract BridgeExitTest is ExitFixture {
         _paysOnce(depositExit(first), AlreadyExited.selector);
     }
 
-    /// R151.
+    /// R197.
     function test_exit_paysNoContractAndNotTheSystemAccount() external {
         _fill();
         VM.etch(INSIDE, hex"00");
         VM.deal(COURIER, 1 ether);
+        holders.push(COURIER);
+        VM.prank(COURIER);
+        gate.setExitRecipient(USER);
         _die();
-        assertEq(exitError(etherExit(COURIER)), Unauthorized.selector, "the system account");
+        assertEq(exitErrorAs(COURIER, COURIER, etherExit(COURIER)), Unauthorized.selector, "the system account");
+        assertEq(exitError(recipientProof(COURIER)), 0, "its recipient");
+        assertEq(exitError(etherExit(COURIER)), Unauthorized.selector, "the system account with a recipient");
         assertEq(exitError(etherExit(GATE)), Unauthorized.selector, "the gate's reserve");
         assertEq(exitError(tokenExit(INSIDE)), Unauthorized.selector, "tokens of an account with code");
-        (address exit, bytes memory input) = (address(bridge.exit()), etherExit(INSIDE));
-        VM.prank(INSIDE, USER);
-        (bool ok,) = exit.call(input);
-        assertTrue(!ok, "a contract at that address on L1");
-        VM.prank(INSIDE, INSIDE);
-        (ok,) = exit.call(input);
-        assertTrue(ok && INSIDE.balance == 1000 ether, "a key that had delegated");
+        assertEq(
+            exitErrorAs(INSIDE, USER, etherExit(INSIDE)), Unauthorized.selector, "a contract at that address on L1"
+        );
+        assertEq(exitErrorAs(USER, INSIDE, etherExit(INSIDE)), Unauthorized.selector, "a contract that its key calls");
+        assertEq(exitErrorAs(INSIDE, INSIDE, etherExit(INSIDE)), 0, "a key that had delegated");
+        assertEq(INSIDE.balance, 1000 ether, "paid");
     }
 
     /// R151.
@@ -249,21 +295,124 @@ contract BridgeExitTest is ExitFixture {
         tokenBridge.release(USER, 1);
     }
 
+    /// R151.
+    function test_exit_paysWrappedEtherOnce_besideTheAccountsEther() external {
+        _fill();
+        wrap(INSIDE, 400 ether + 1);
+        VM.etch(WETH, hex"00");
+        _die();
+        assertEq(exitError(etherExit(WETH)), Unauthorized.selector, "the contract's own balance");
+        assertEq(exitError(wrappedExit(TOKENS_ONLY)), BadProof.selector, "no WETH");
+        _paysOnce(wrappedExit(INSIDE), AlreadyExited.selector);
+        assertEq(INSIDE.balance, 400 ether + 1, "WETH");
+        _paysOnce(etherExit(INSIDE), AlreadyExited.selector);
+        assertTrue(INSIDE.balance == 1000 ether && address(bridge).balance == 0, "all ether");
+    }
+
+    /// R114, R151.
+    function test_exit_paysARejectedDepositOnlyAsAWithdrawal() external {
+        VM.etch(USER, hex"5f5ffd");
+        Message memory rejected = deposit(USER, 2 ether);
+        deliver();
+        _die();
+        uint256 before = address(this).balance;
+        assertEq(exitError(depositExit(rejected)), BadProof.selector, "it does not wait");
+        _paysOnce(messageExit(withdrawals[0]), AlreadyClaimed.selector);
+        assertEq(address(this).balance, before + 2 ether, "paid");
+    }
+
+    /// R151.
+    function test_exit_returnsDepositsOfASenderWithoutCode_forAnyone() external {
+        VM.deal(OUTSIDE, 3 ether);
+        token.mint(OUTSIDE, 7);
+        VM.startPrank(OUTSIDE);
+        bridge.deposit{value: 1 ether + bridge.fee()}(INSIDE);
+        token.approve(address(tokenBridge), 7);
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 7);
+        VM.stopPrank();
+        _die();
+        VM.deal(OUTSIDE, 0);
+        for (uint256 i = 0; i < 2; ++i) {
+            assertEq(exitErrorAs(INSIDE, INSIDE, depositExit(this.messageOf(queued[i]))), 0, "by the recipient");
+        }
+        assertTrue(OUTSIDE.balance == 1 ether && token.balanceOf(OUTSIDE) == 7, "the sender is paid");
+    }
+
+    /// R151.
+    function test_exit_givesDepositsOfASenderWithCode_toTheRecipientsKey() external {
+        deposit(INSIDE, 1 ether);
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 7);
+        _die();
+        for (uint256 i = 0; i < 2; ++i) {
+            bytes memory input = depositExit(this.messageOf(queued[i]));
+            assertEq(exitErrorAs(USER, USER, input), Unauthorized.selector, "a stranger");
+            assertEq(exitErrorAs(INSIDE, USER, input), Unauthorized.selector, "a contract at the recipient's address");
+            assertEq(exitErrorAs(INSIDE, INSIDE, input), 0, "the recipient's key");
+            assertEq(exitError(input), AlreadyExited.selector, "the sender, afterwards");
+        }
+        assertTrue(INSIDE.balance == 1 ether && token.balanceOf(INSIDE) == 7, "the recipient is paid");
+    }
+
+    /// R197.
+    function test_exitRecipient_isNamedAndRemovedByItsAccount() external {
+        VM.startPrank(INSIDE);
+        VM.expectRevert(BadMessage.selector);
+        gate.setExitRecipient(address(bridge));
+        VM.expectEmit(true, true, true, true, GATE);
+        emit AndeGate.ExitRecipientSet(INSIDE, OUTSIDE);
+        gate.setExitRecipient(OUTSIDE);
+        assertEq(gate.exitRecipient(INSIDE), OUTSIDE, "named");
+        gate.setExitRecipient(address(0));
+        VM.stopPrank();
+        _fill();
+        _die();
+        assertEq(exitError(recipientProof(INSIDE)), BadProof.selector, "removed");
+    }
+
+    /// R197.
+    function test_exit_paysAllFundsOfAContractToItsRecipient() external {
+        _fill();
+        VM.etch(INSIDE, hex"00");
+        wrap(INSIDE, 1 ether);
+        VM.prank(INSIDE);
+        gate.setExitRecipient(OUTSIDE);
+        _die();
+        VM.prank(INSIDE);
+        gate.setExitRecipient(USER);
+        assertEq(exitError(wrappedExit(INSIDE)), Unauthorized.selector, "before the proof");
+        bytes32 slot = keccak256(abi.encode(INSIDE, 7));
+        bytes memory borrowed = abi.encodeCall(AndeExit.proveRecipient, (TOKENS_ONLY, finalState().proofOf(GATE, slot)));
+        assertEq(exitError(borrowed), BadProof.selector, "the proof of another account");
+        assertEq(exitError(recipientProof(INSIDE)), 0, "the proof");
+        assertEq(bridge.exit().recipientOf(INSIDE), OUTSIDE, "the recipient of the final state");
+        _paysOnce(etherExit(INSIDE), AlreadyExited.selector);
+        _paysOnce(wrappedExit(INSIDE), AlreadyExited.selector);
+        _paysOnce(tokenExit(INSIDE), AlreadyExited.selector);
+        assertTrue(OUTSIDE.balance == 1000 ether && token.balanceOf(OUTSIDE) == 700e18, "the recipient is paid");
+    }
+
+    /// R197.
+    function test_exit_ofAnAccountThatNeverSentATransaction_isItsOwnCall() external {
+        _fill();
+        isUnused[INSIDE] = true;
+        _die();
+        assertEq(exitError(etherExit(INSIDE)), Unauthorized.selector, "a stranger");
+        assertEq(exitError(tokenExit(TOKENS_ONLY)), Unauthorized.selector, "a stranger, without an account");
+        assertEq(exitErrorAs(INSIDE, USER, etherExit(INSIDE)), 0, "a smart account that L1 has deployed");
+        assertEq(INSIDE.balance, 1000 ether, "paid");
+    }
+
     /// R153.
-    function test_refund_byTheOwnerAfterAYear() external {
+    function test_refund_onlyByTheAdmin_afterTheEnd() external {
         _fill();
         bytes memory refund = abi.encodeCall(AndeExit.refund, (bridge, USER, 1 ether));
-        assertEq(exitError(refund), BridgeNotEnded.selector, "before the end");
+        assertEq(exitErrorAs(address(admin), USER, refund), BridgeNotEnded.selector, "before the end");
         _die();
-        pass(365 days - 1);
-        assertEq(exitError(refund), TooEarly.selector, "within the year");
-        pass(1);
-        AndeExit exit = bridge.exit();
-        VM.prank(GUARDIAN);
-        VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
-        exit.refund(bridge, USER, 1 ether);
-        assertEq(exitError(refund), 0, "ether");
-        exit.refund(tokenBridge, USER, 2e18);
+        assertEq(exitError(refund), Unauthorized.selector, "the owner");
+        assertEq(exitErrorAs(GUARDIAN, GUARDIAN, refund), Unauthorized.selector, "the guardian");
+        address exit = address(bridge.exit());
+        enact(propose(exit, refund));
+        enact(propose(exit, abi.encodeCall(AndeExit.refund, (tokenBridge, USER, 2e18))));
         assertTrue(USER.balance == 1 ether && token.balanceOf(USER) == 2e18, "paid");
     }
 }

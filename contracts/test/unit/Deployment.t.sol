@@ -86,7 +86,7 @@ contract DeploymentTest is TimelockFixture {
     function test_mainnet_optionalValues() external {
         deployBehindTimelock(30 days, PROPOSER);
         ConsensusConfig memory c = _config();
-        (c.minStake, c.minValidators, c.maxValidators, c.slashSink) = (2000e18, 5, 100, address(0x51));
+        (c.minStake, c.minValidators, c.maxValidators) = (2000e18, 5, 100);
         Operation memory configure = scheduleCall(abi.encodeCall(consensus.configure, (c)));
         pass(30 days);
         expectExecution(configure, RELAY, false);
@@ -95,7 +95,7 @@ contract DeploymentTest is TimelockFixture {
         assertEq(c.minStake, 2000e18, "minStake");
         assertEq(c.minValidators, 5, "minValidators");
         assertEq(c.maxValidators, 100, "maxValidators");
-        assertEq(c.slashSink, address(0x51), "slashSink");
+        assertEq(c.slashSink, address(0xdEaD), "slashSink");
         assertEq(c.l2GenesisHash, keccak256("genesis"), "genesis");
         assertEq(c.unbondingDelay, 21 days, "the rest is the profile");
 

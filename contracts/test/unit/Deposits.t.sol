@@ -2,6 +2,8 @@
 pragma solidity ^0.8.28;
 
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
+import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
+import {AndeGate} from "../../src/bridge/AndeGate.sol";
 import {
     AlreadyClaimed,
     BadMessage,
@@ -9,16 +11,17 @@ import {
     CapReached,
     GATE,
     Message,
-    NotDelivered
+    NotDelivered,
+    UnknownRoot
 } from "../../src/bridge/Message.sol";
-import {FeeTooLow, NotLaunched, Unauthorized} from "../../src/consensus/AndeErrors.sol";
+import {CoordinatorMismatch, FeeTooLow, NotLaunched, Unauthorized} from "../../src/consensus/AndeErrors.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
-import {BridgeFixture} from "../utils/BridgeFixture.sol";
 import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
+import {ProposalFixture} from "../utils/ProposalFixture.sol";
 import {Recipient} from "../utils/Recipient.sol";
 import {VM} from "../utils/Vm.sol";
 
-contract DepositsTest is BridgeFixture {
+contract DepositsTest is ProposalFixture {
     function setUp() external {
         deployBridge();
     }
@@ -65,14 +68,20 @@ contract DepositsTest is BridgeFixture {
 
     /// R112.
     function test_deposit_refusedAboveTheCapAndInAHalt() external {
-        deposit(INSIDE, 4000 ether);
-        VM.expectRevert(abi.encodeWithSelector(CapReached.selector, 4000 ether));
-        bridge.deposit{value: 0.001 ether}(INSIDE);
+        deposit(INSIDE, CAP);
+        uint256 oneWei = bridge.fee() + 1;
+        VM.expectRevert(abi.encodeWithSelector(CapReached.selector, CAP));
+        bridge.deposit{value: oneWei}(INSIDE);
+        assertEq(_send(INSIDE, "data").number, 1, "data has no cap");
         VM.prank(GUARDIAN);
         VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, GUARDIAN));
-        bridge.setWeiPerToken(2 ether);
-        bridge.setWeiPerToken(type(uint256).max);
+        bridge.setCap(address(0), 2 * CAP);
+        VM.expectEmit(true, true, true, true, address(bridge));
+        emit AndeBridge.CapSet(address(0), CAP + 1 ether);
+        bridge.setCap(address(0), CAP + 1 ether);
+        assertEq(bridge.cap(), CAP + 1 ether, "the new cap");
         deposit(INSIDE, 1 ether);
+        bridge.setCap(address(0), type(uint256).max);
         pass(DAY);
         consensus.declareHalt();
         VM.expectRevert(NotLaunched.selector);
@@ -83,27 +92,84 @@ contract DepositsTest is BridgeFixture {
     }
 
     /// R114.
-    function test_recipients_thatBurnGasAnswerMuchOrReenter_actOnce() external {
-        for (uint8 kind = 2; kind < 10; ++kind) {
+    function test_rejectedEther_becomesAWithdrawalToItsSender() external {
+        VM.etch(INSIDE, hex"5f5ffd");
+        Message memory m = deposit(INSIDE, 1 ether + 1);
+        VM.expectEmit(true, true, true, true, GATE);
+        emit AndeGate.Sent(0, GATE, address(this), m.amount, "");
+        VM.expectEmit(true, true, true, true, GATE);
+        emit AndeGate.SentBack(m.number, 0);
+        VM.prank(COURIER);
+        gate.deliver{gas: COURIER_GAS}(m);
+        assertTrue(gate.undelivered() == 0 && gate.waiting(0) == 0, "nothing waits");
+        assertEq(GATE.balance, RESERVE, "no ether came into circulation");
+        VM.etch(INSIDE, "");
+        assertEq(errorOf(GATE, abi.encodeCall(gate.retry, (m))), NotDelivered.selector, "retry");
+        assertEq(errorOf(GATE, abi.encodeCall(gate.sendBack, (m))), NotDelivered.selector, "sent back twice");
+    }
+
+    /// R114.
+    function test_etherWhoseRecipientBurntTheGas_isRetriedOrSentBack_once() external {
+        deposit(INSIDE, 1 ether);
+        deliver();
+        Recipient to = new Recipient();
+        to.behave(Recipient.Manner.BurnsGas, "");
+        Message memory m = depositThatWaits(address(to), 5 ether);
+        (bytes memory retrying, bytes memory returning) =
+            (abi.encodeCall(gate.retry, (m)), abi.encodeCall(gate.sendBack, (m)));
+        m.from = USER;
+        assertEq(errorOf(GATE, abi.encodeCall(gate.sendBack, (m))), NotDelivered.selector, "to another sender");
+        uint256 state = VM.snapshotState();
+
+        to.behave(Recipient.Manner.Reenters, returning);
+        assertEq(errorAs(USER, GATE, retrying), 0, "anyone retries");
+        assertTrue(to.acted() == 1 && address(to).balance == 5 ether && gate.sent() == 127, "delivered only");
+        assertEq(errorOf(GATE, returning), NotDelivered.selector, "sent back as well");
+
+        VM.revertToState(state);
+        assertEq(errorAs(USER, GATE, returning), 0, "anyone sends it back");
+        assertEq(errorOf(GATE, retrying), NotDelivered.selector, "delivered as well");
+        assertEq(errorOf(GATE, returning), NotDelivered.selector, "sent back twice");
+        readLogs();
+        assertEq(withdrawals[127].leaf(), Message(127, GATE, address(this), 5 ether, "").leaf(), "the withdrawal");
+        assertEq(gate.undelivered(), 0, "nothing waits");
+    }
+
+    /// R114.
+    function test_rejectedData_waitsForARetry_andActsOnce() external {
+        for (uint8 manner = 1; manner < 5; ++manner) {
             Recipient to = new Recipient();
-            to.behave(Recipient.Manner(kind / 2), "");
-            Message memory m = kind % 2 == 0 ? deposit(address(to), 1 ether) : _send(address(to), new bytes(8192));
+            to.behave(Recipient.Manner(manner), "");
+            Message memory m = _send(address(to), new bytes(8192));
             deliver();
-            // Ether asks for no answer.
-            assertEq(gate.undelivered(), kind == 6 || kind == 8 ? 0 : 1, "waits");
-            if (gate.undelivered() != 0) {
-                ++m.amount;
-                VM.expectRevert(NotDelivered.selector);
-                gate.retry(m);
-                --m.amount;
-                to.behave(Recipient.Manner.Reenters, abi.encodeCall(gate.retry, (m)));
-                gate.retry(m);
-            }
-            assertEq(to.acted(), 1, "acted");
-            assertEq(address(to).balance, m.amount, "paid");
-            VM.expectRevert(NotDelivered.selector);
+            assertTrue(gate.undelivered() == 1 && gate.sent() == 0, "waits");
+            assertEq(errorOf(GATE, abi.encodeCall(gate.sendBack, (m))), BadMessage.selector, "data is not sent back");
+            ++m.amount;
+            assertEq(errorOf(GATE, abi.encodeCall(gate.retry, (m))), NotDelivered.selector, "altered");
+            --m.amount;
+            to.behave(Recipient.Manner.Reenters, abi.encodeCall(gate.retry, (m)));
             gate.retry(m);
+            assertEq(to.acted(), 1, "acted");
+            assertEq(errorOf(GATE, abi.encodeCall(gate.retry, (m))), NotDelivered.selector, "again");
         }
+    }
+
+    /// R114.
+    /// @notice The number of earlier withdrawals decides how much gas the gate needs to send ether back.
+    function testFuzz_anyRecipient_leavesEtherInExactlyOnePlace(uint8 manner, uint8 earlier) external {
+        deposit(INSIDE, 1 ether);
+        deliver();
+        earlier = uint8(2 ** (earlier % 7) - 1);
+        for (uint256 i = 0; i < earlier; ++i) {
+            withdraw(OUTSIDE, 1);
+        }
+        Recipient to = new Recipient();
+        Message memory m = deposit(address(to), 1);
+        to.behave(Recipient.Manner(manner % 6), abi.encodeCall(gate.sendBack, (m)));
+        deliver();
+        assertEq(address(to).balance + gate.undelivered() + gate.sent() - earlier, 1, "paid, waiting or sent back");
+        assertEq(to.acted(), address(to).balance, "only a recipient that is paid has acted");
+        assertEq(gate.arrivedHash(), bridge.sentHash(2), "arrived");
     }
 
     /// R113.
@@ -135,9 +201,29 @@ contract DepositsTest is BridgeFixture {
     function test_hostileCoordinator_cannotTakeADepositAsItsFee() external {
         HostileCoordinator hostile = new HostileCoordinator();
         installCoordinator(address(hostile));
+        followCoordinator();
         hostile.setFee(1 ether - 1);
         bridge.deposit{value: 1 ether}(INSIDE);
         assertEq(address(hostile).balance, 0.01 ether, "the highest fee");
+    }
+
+    /// R158.
+    function test_replacedCoordinator_isFollowedOnlyByAProposal() external {
+        AndeSequencerCoordinator next = proposeCoordinator();
+        bytes memory following = abi.encodeCall(bridge.setCoordinator, (next));
+        assertEq(errorAs(address(admin), address(bridge), following), CoordinatorMismatch.selector, "only proposed");
+        accept(next);
+        Headers memory h = attest(post("root"));
+        assertEq(refusal(recording(h)), UnknownRoot.selector, "a new batch");
+        VM.expectRevert();
+        bridge.deposit{value: 1 ether}(INSIDE);
+        assertEq(refusal(following), Unauthorized.selector, "the owner alone");
+
+        enact(propose(address(bridge), following));
+        assertEq(address(bridge.coordinator()), address(next), "followed");
+        assertEq(refusal(recording(h)), 0, "the new batch");
+        deposit(INSIDE, 1 ether);
+        assertEq(post(0).batch.forcedUpTo, 1, "a deposit in the new queue");
     }
 
     /// R98.
@@ -147,6 +233,7 @@ contract DepositsTest is BridgeFixture {
         AndeSequencerCoordinator next = proposeCoordinator();
         (bool taken,) = address(next).call{value: 1 ether}(abi.encodeCall(next.enqueueForced, ("instead")));
         accept(next);
+        followCoordinator();
         assertEq(accBefore(1), acc, "the deposit still waits");
         assertTrue(!taken, "refused");
         deposit(INSIDE, 1 ether);

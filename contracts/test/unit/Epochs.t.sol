@@ -321,7 +321,6 @@ contract EpochsTest is ConsensusFixture {
         config.mode = ScheduleMode.Weighted;
         config.windowsPerEpoch = 72;
         config.permissioned = true;
-        config.slashSink = address(0x1234);
         config.downtimeSlashBps3 = 333;
         consensus.configure(config);
         assertEq(keccak256(abi.encode(consensus.config())), keccak256(abi.encode(config)), "config");
@@ -349,7 +348,7 @@ contract EpochsTest is ConsensusFixture {
         assertTrue(c.autoLaunch && !c.permissioned && c.mode == ScheduleMode.RoundRobin, "flags");
     }
 
-    /// R25.
+    /// R25, R76.
     function test_configure_bounds_revert() external {
         deploy();
         ConsensusConfig memory c = consensus.config();
@@ -383,7 +382,7 @@ contract EpochsTest is ConsensusFixture {
         c.unbondingDelay = c.evidenceWindow;
         _refused(c, "unbondingDelay");
         c = consensus.config();
-        c.slashSink = address(0);
+        c.slashSink = address(this);
         _refused(c, "slashSink");
     }
 

@@ -57,7 +57,7 @@ contract GovernanceTest is DutiesFixture {
         assertEq(consensus.quorumContext(3).quorumNum, 4, "frozen after");
     }
 
-    /// R25, R65.
+    /// R25, R65, R76.
     /// @notice A3: every key inside its bounds, and nothing else can be changed.
     function test_setParam_bounds() external {
         _refused("minStake", 1e18 - 1);
@@ -91,8 +91,7 @@ contract GovernanceTest is DutiesFixture {
         _refused("reporterShareBps", 2001);
         _refused("downtimeSlashBps2", 101); // above the third
         _refused("downtimeSlashBps3", 9); // below the second
-        _refused("slashSink", 0);
-        _refused("slashSink", uint256(type(uint160).max) + 1);
+        _refused("slashSink", 0xBEEF);
         _refused("unbondingDelay", 2 days - 1); // shorter than promised
         _refused("unbondingDelay", 60 days + 1);
         _refused("l2ChainId", 1);
@@ -126,7 +125,7 @@ contract GovernanceTest is DutiesFixture {
 
     /// R89.
     function test_setParam_everyKey() external {
-        bytes32[16] memory keys = [
+        bytes32[15] memory keys = [
             bytes32("timeoutBlocks"),
             "minValidators",
             "maxValidators",
@@ -141,11 +140,10 @@ contract GovernanceTest is DutiesFixture {
             "correlationFactor",
             "reporterShareBps",
             "downtimeSlashBps2",
-            "downtimeSlashBps3",
-            "slashSink"
+            "downtimeSlashBps3"
         ];
-        uint256[16] memory values =
-            [uint256(11), 2, 70, 1001e18, 0, (4 << 16) | 6, 2 hours, 3 days, 2 days, 2, 600, 2, 400, 11, 101, 0xBEEF];
+        uint256[15] memory values =
+            [uint256(11), 2, 70, 1001e18, 0, (4 << 16) | 6, 2 hours, 3 days, 2 days, 2, 600, 2, 400, 11, 101];
         for (uint256 i = 0; i < keys.length; ++i) {
             consensus.setParam(keys[i], values[i]);
         }
@@ -167,7 +165,6 @@ contract GovernanceTest is DutiesFixture {
         assertEq(c.reporterShareBps, 400, "reporterShareBps");
         assertEq(c.downtimeSlashBps2, 11, "downtimeSlashBps2");
         assertEq(c.downtimeSlashBps3, 101, "downtimeSlashBps3");
-        assertEq(c.slashSink, address(0xBEEF), "slashSink");
         assertEq(c.rotationInterval, 100, "structure stays");
     }
 

@@ -52,7 +52,7 @@ contract MainnetTest is DutiesFixture {
         assertTrue(c.permissioned && !c.autoLaunch, "a managed start");
         assertEq(c.evidenceWindow, 14 days, "evidence");
         assertEq(c.unbondingDelay, 21 days, "unbonding");
-        assertEq(c.haltTimeout, 7 days, "halt");
+        assertEq(c.haltTimeout, 5 days, "halt");
         assertEq(c.correlationFactor, 3, "correlation");
         assertEq(consensus.stakeToken(), address(token), "token");
         assertEq(AndeConsensusMainnet(address(consensus)).owner(), address(timelock), "owner");

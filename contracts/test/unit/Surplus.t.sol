@@ -43,7 +43,7 @@ contract SurplusTest is BridgeFixture {
         uint64 index = _withdrawSurplus(1.2 ether);
         consensus.declareHalt();
         claim(0, index);
-        pass(30 days);
+        pass(90 days);
         bridge.end();
         claim(1, index);
         assertEq(surplus.balanceOf(address(rewards)), 2.4 ether, "both programs are funded");

@@ -5,15 +5,19 @@ import {BridgeFungible} from "@openzeppelin/contracts/crosschain/bridges/abstrac
 import {IERC20Metadata} from "@openzeppelin/contracts/token/ERC20/extensions/IERC20Metadata.sol";
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
 
-import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
+import {BridgeTerms} from "../../src/bridge/AndeBridge.sol";
 import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
 import {AndeTokenFactory} from "../../src/bridge/AndeTokenFactory.sol";
-import {AndeTokenGate} from "../../src/bridge/AndeTokenGate.sol";
-import {BadMessage, BridgeMoved, BridgePaused, Message} from "../../src/bridge/Message.sol";
-import {AlreadyRegistered, ParamOutOfBounds, TransferAmountMismatch} from "../../src/consensus/AndeErrors.sol";
+import {BadMessage, CapReached, Message} from "../../src/bridge/Message.sol";
+import {TokenTransfer} from "../../src/bridge/TokenTransfer.sol";
+import {
+    AlreadyRegistered,
+    ParamOutOfBounds,
+    TransferAmountMismatch,
+    Unauthorized
+} from "../../src/consensus/AndeErrors.sol";
 import {BridgeFixture} from "../utils/BridgeFixture.sol";
 import {FeeToken} from "../utils/FeeToken.sol";
-import {Successor} from "../utils/Successor.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title TokensTest
@@ -26,13 +30,6 @@ contract TokensTest is BridgeFixture {
         deliver();
     }
 
-    function _takeOver() private returns (Successor next) {
-        next = new Successor(address(bridge));
-        bridge.setSuccessor(address(next));
-        pass(60 days);
-        bridge.move();
-    }
-
     /// R122.
     function test_tokens_goBothWays_andNobodySpeaksForTheirGate() external {
         VM.prank(INSIDE);
@@ -40,45 +37,59 @@ contract TokensTest is BridgeFixture {
         assertEq(tokenGate.totalSupply(), 850e18, "minted and burnt");
         readLogs();
         bytes memory to = InteroperableAddress.formatEvmV1(block.chainid, address(tokenBridge));
-        gate.sendMessage(to, withdrawals[0].payload, new bytes[](0));
+        (bytes memory payload, uint256 rollup) = (withdrawals[0].payload, coordinator.l2ChainId());
+        gate.sendMessage(to, payload, new bytes[](0));
         uint64 index = settle();
         assertTrue(refusal(claiming(1, index)) != 0, "a stranger's message");
         claim(0, index);
-        assertEq(token.balanceOf(OUTSIDE), 100e18, "a tenth");
-        pause();
-        pass(DAY);
-        VM.expectRevert(abi.encodeWithSelector(BridgePaused.selector, clock + 6 days));
-        tokenBridge.collect(OUTSIDE);
-        bridge.unpause();
-        tokenBridge.collect(OUTSIDE);
-        assertEq(token.balanceOf(OUTSIDE), 150e18, "the rest");
-    }
-
-    /// R122.
-    function test_tokens_thatAreOwed_comeBeforeTheSuccessor() external {
-        VM.prank(INSIDE);
-        tokenGate.withdraw(OUTSIDE, 190e18);
-        claim(0, settle());
-        address next = address(_takeOver());
-        bytes memory payload = abi.encode("", abi.encodePacked(next), 900e18);
-        VM.prank(next);
-        bridge.handOn(Message(0, address(tokenGate), address(tokenBridge), 0, payload));
-        tokenBridge.collect(OUTSIDE);
-        assertEq(token.balanceOf(OUTSIDE), 190e18, "the debt");
-        payload = abi.encode("", abi.encode(next), 1);
-        VM.prank(next);
-        VM.expectRevert(BadMessage.selector);
-        bridge.handOn(Message(0, address(tokenGate), address(tokenBridge), 0, payload));
+        assertEq(token.balanceOf(OUTSIDE), 150e18, "unlocked");
+        assertEq(token.balanceOf(address(tokenBridge)), 850e18, "still locked");
+        VM.expectRevert();
+        tokenBridge.receiveMessage(0, InteroperableAddress.formatEvmV1(rollup, address(tokenGate)), payload);
     }
 
     /// R122.
     function test_tokens_thatKeepAFee_areRefused() external {
         FeeToken odd = new FeeToken();
-        tokenBridge = new AndeTokenBridge(bridge, odd, INSIDE, 1);
+        (tokenBridge,) = createPair(address(odd));
         odd.mint(address(this), 100);
         odd.approve(address(tokenBridge), 100);
         VM.expectRevert(abi.encodeWithSelector(TransferAmountMismatch.selector, 99, 100));
         tokenBridge.deposit{value: 0.001 ether}(INSIDE, 100);
+    }
+
+    /// R122.
+    function test_tokens_areUnlockedOnlyForAnAddressOfTwentyBytes() external {
+        bytes memory payload = abi.encode("", abi.encode(OUTSIDE), 1);
+        Message memory forged = Message(0, address(tokenGate), address(tokenBridge), 0, payload);
+        uint64 index = record(post(forged.leaf()));
+        pass(DAY);
+        assertEq(refusal(stealing(forged, index)), BadMessage.selector, "an address of 32 bytes");
+    }
+
+    /// R112.
+    function test_tokenCap_startsAtZero_andLimitsOnlyItsToken() external {
+        BridgeTerms memory terms = bridgeTerms();
+        terms.capsTokens = true;
+        bridge = newBridge(terms, committee());
+        deployTokenPair();
+        VM.expectRevert(abi.encodeWithSelector(CapReached.selector, 0));
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1);
+        bytes memory raising = abi.encodeCall(bridge.setCap, (address(token), 100));
+        assertEq(errorAs(GUARDIAN, address(bridge), raising), Unauthorized.selector, "the guardian");
+        assertEq(refusal(raising), 0, "the owner");
+        assertTrue(bridge.cap() == CAP && bridge.tokenCap(USER) == 0, "the other caps");
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 60);
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 40);
+        VM.expectRevert(abi.encodeWithSelector(CapReached.selector, 100));
+        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1);
+    }
+
+    /// R112.
+    function test_tokenCap_isUnlimited_onABridgeThatDoesNotCapTokens() external {
+        assertEq(bridge.tokenCap(address(token)), type(uint256).max, "unlimited");
+        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("token"), 0, 0));
+        bridge.setCap(address(token), 1);
     }
 
     /// @dev Recipients on a chain that tokens cannot reach: zero, an address of 32 bytes, and one on another chain.
@@ -110,60 +121,51 @@ contract TokensTest is BridgeFixture {
         assertEq(tokenGate.balanceOf(USER), 3, "a deposit");
     }
 
-    /// R156.
-    function test_G13_successor_canKeepTokenDepositsGoing() external {
-        Successor next = _takeOver();
-        VM.expectRevert(abi.encodeWithSelector(BridgeMoved.selector, next));
-        tokenBridge.deposit{value: 0.001 ether}(USER, 3);
-        next.behave(false, true);
-        tokenBridge.deposit{value: 0.001 ether}(USER, 3);
-        deliver();
-        assertEq(tokenGate.balanceOf(USER), 3, "arrived");
-    }
-
-    function _createPair(AndeTokenFactory factory, address of_) private returns (AndeTokenBridge, AndeTokenGate) {
-        AndeTokenFactory.Pair memory pair = factory.createPair(IERC20Metadata(of_));
-        (address deployer, bytes memory input) = factory.gateDeployment(IERC20Metadata(of_));
-        (bool ok,) = deployer.call(input);
-        assertTrue(ok && pair.tokenGate.code.length != 0, "deployed at the predicted address");
-        return (AndeTokenBridge(pair.tokenBridge), AndeTokenGate(pair.tokenGate));
-    }
-
     function _answer(address callee, bytes4 selector, bytes memory response) private {
         VM.mockCall(callee, abi.encodePacked(selector), response);
     }
 
     /// R157.
-    function test_factory_createsOneWorkingPairPerToken() external {
-        AndeTokenFactory factory = new AndeTokenFactory(bridge);
-        AndeBridge naming = new AndeBridge(address(consensus), DAY, 1, committee(), address(factory));
-        assertEq(naming.tokenFactory(), address(factory), "a bridge publishes its factory");
-        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("token"), 1, 0));
-        factory.gateDeployment(token);
-        (tokenBridge, tokenGate) = _createPair(factory, address(token));
+    function test_factory_createsOnePairPerContract() external {
         assertEq(keccak256(bytes(tokenGate.name())), keccak256(bytes(token.name())), "name");
-        assertEq(tokenBridge.leftToday(), 1e18, "the floor is one token");
-        assertEq(address(factory.bridge()), address(bridge), "bridge");
+        assertEq(keccak256(bytes(tokenGate.symbol())), keccak256(bytes(token.symbol())), "symbol");
+        assertEq(address(tokenFactory.bridge()), address(bridge), "bridge");
         assertEq(address(tokenBridge.token()), address(token), "token");
-        token.approve(address(tokenBridge), 5);
-        tokenBridge.deposit{value: 0.001 ether}(INSIDE, 5);
-        deliver();
-        VM.prank(INSIDE);
-        tokenGate.withdraw(OUTSIDE, 5);
-        claim(0, settle());
-        assertEq(token.balanceOf(OUTSIDE), 5, "there and back");
+        assertEq(tokenBridge.tokenGate(), address(tokenGate), "gate");
         VM.expectRevert(abi.encodeWithSelector(AlreadyRegistered.selector, token));
-        factory.createPair(token);
+        tokenFactory.createPair(token);
+        bytes memory noToken = abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("token"), 1, 0);
+        VM.expectRevert(noToken);
+        tokenFactory.createPair(IERC20Metadata(USER));
+        VM.expectRevert(noToken);
+        tokenFactory.gateDeployment(IERC20Metadata(USER));
 
-        address odd = address(new Successor(USER));
-        _answer(odd, IERC20Metadata.decimals.selector, abi.encode(37));
-        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("decimals"), 0, 36));
-        factory.createPair(IERC20Metadata(odd));
-        _answer(odd, IERC20Metadata.decimals.selector, abi.encode(6));
-        _answer(odd, IERC20Metadata.symbol.selector, abi.encode(bytes32("MKR")));
-        (, tokenGate) = _createPair(factory, odd);
+        VM.etch(USER, hex"fe");
+        _answer(USER, IERC20Metadata.decimals.selector, abi.encode(77));
+        _answer(USER, IERC20Metadata.symbol.selector, abi.encode(bytes32("MKR")));
+        (, tokenGate) = createPair(USER);
         assertEq(keccak256(bytes(tokenGate.symbol())), keccak256("MKR"), "a bytes32 symbol");
-        assertTrue(bytes(tokenGate.name()).length == 0 && tokenGate.decimals() == 6, "no name");
-        assertTrue(factory.tokenCount() == 2 && address(factory.tokens(1)) == odd, "listed");
+        assertTrue(bytes(tokenGate.name()).length == 0 && tokenGate.decimals() == 77, "no name");
+        assertTrue(tokenFactory.tokenCount() == 2 && address(tokenFactory.tokens(1)) == USER, "listed");
+    }
+
+    /// R114, R157.
+    function test_deposit_waitsUntilThePairIsDeployedOnTheRollup() external {
+        tokenFactory = new AndeTokenFactory(bridge, tokenFactory.beacon().implementation());
+        AndeTokenFactory.Pair memory pair = tokenFactory.createPair(token);
+        token.approve(pair.tokenBridge, 5);
+        AndeTokenBridge(pair.tokenBridge).deposit{value: 0.001 ether}(USER, 5);
+        deliver();
+        assertEq(gate.undelivered(), 1, "waits");
+        tokenGate = deployTokenGate(address(token));
+        gate.retry(Message(1, pair.tokenBridge, pair.tokenGate, 0, TokenTransfer.encode(address(this), USER, 5)));
+        assertEq(tokenGate.balanceOf(USER), 5, "minted");
+    }
+
+    /// R157.
+    function test_bridge_publishesItsFactory() external {
+        BridgeTerms memory terms = bridgeTerms();
+        terms.tokenFactory = address(tokenFactory);
+        assertEq(newBridge(terms, committee()).tokenFactory(), address(tokenFactory), "the factory");
     }
 }

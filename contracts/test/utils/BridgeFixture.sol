@@ -17,6 +17,7 @@ import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordin
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {IAndeForcedInclusion} from "../../src/interfaces/IAndeForcedInclusion.sol";
+import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {RootClaim} from "../../src/interfaces/IRootVerifier.sol";
 import {DutiesFixture} from "./DutiesFixture.sol";
 import {VM, Vm} from "./Vm.sol";
@@ -108,10 +109,15 @@ abstract contract BridgeFixture is DutiesFixture {
     /// @notice Creates a token's pair with the factory of `deployTokenPair`, and deploys its contract on the rollup.
     function createPair(address l1Token) internal returns (AndeTokenBridge, AndeTokenGate) {
         AndeTokenFactory.Pair memory pair = tokenFactory.createPair(IERC20Metadata(l1Token));
+        return (AndeTokenBridge(pair.tokenBridge), deployTokenGate(l1Token));
+    }
+
+    function deployTokenGate(address l1Token) internal returns (AndeTokenGate) {
+        (, address predicted) = tokenFactory.pairOf(IERC20Metadata(l1Token));
         (address deployer, bytes memory input) = tokenFactory.gateDeployment(IERC20Metadata(l1Token));
         (bool ok,) = deployer.call(input);
-        assertTrue(ok && pair.tokenGate.code.length != 0, "deployed at the predicted address");
-        return (AndeTokenBridge(pair.tokenBridge), AndeTokenGate(pair.tokenGate));
+        assertTrue(ok && predicted.code.length != 0, "deployed at the predicted address");
+        return AndeTokenGate(predicted);
     }
 
     function readLogs() internal {
@@ -140,6 +146,15 @@ abstract contract BridgeFixture is DutiesFixture {
 
     function deposit(address to, uint256 amount) internal returns (Message memory) {
         return Message(bridge.deposit{value: amount + bridge.fee()}(to), address(this), to, amount, "");
+    }
+
+    /// @notice Delivers a deposit to a recipient that burns its gas, when the next withdrawal is too expensive for the
+    ///         gas that the gate keeps. For that `INSIDE` first withdraws up to 127 wei to `OUTSIDE`, one by one.
+    function depositThatWaits(address burner, uint256 amount) internal returns (Message memory message) {
+        while (gate.sent() % 128 != 127) withdraw(OUTSIDE, 1);
+        message = deposit(burner, amount);
+        deliver();
+        assertEq(gate.waiting(message.number), message.leaf(), "the deposit waits");
     }
 
     function withdraw(address to, uint256 amount) internal {
@@ -231,6 +246,12 @@ abstract contract BridgeFixture is DutiesFixture {
         return reason.length == 0 ? bytes4(type(uint32).max) : bytes4(reason);
     }
 
+    /// @notice The same for a call of `sender`.
+    function errorAs(address sender, address target, bytes memory input) internal returns (bytes4) {
+        VM.prank(sender);
+        return errorOf(target, input);
+    }
+
     function claim(uint64 number, uint64 batchIndex) internal {
         assertEq(refusal(claiming(number, batchIndex)), 0, "claim");
     }
@@ -252,6 +273,12 @@ abstract contract BridgeFixture is DutiesFixture {
             address(consensus), live, VM.load(address(consensus), live) >> 160 << 160 | bytes32(uint256(uint160(next)))
         );
         assertEq(consensus.coordinator(), next, "the coordinator's slot");
+    }
+
+    /// @notice Lets the bridge use the consensus contract's coordinator, without the proposal that this needs.
+    function followCoordinator() internal {
+        bytes memory input = abi.encodeCall(bridge.setCoordinator, (IAndeSequencerCoordinator(consensus.coordinator())));
+        assertEq(errorAs(address(admin), address(bridge), input), 0, "the bridge follows");
     }
 
     function proposeCoordinator() internal returns (AndeSequencerCoordinator next) {

@@ -2,7 +2,7 @@
 pragma solidity ^0.8.28;
 
 import {AndeExit} from "../../src/bridge/AndeExit.sol";
-import {COURIER, GATE, Message} from "../../src/bridge/Message.sol";
+import {GATE, Message} from "../../src/bridge/Message.sol";
 import {ProposalFixture} from "./ProposalFixture.sol";
 import {RollupState} from "./RollupState.sol";
 import {VM} from "./Vm.sol";
@@ -23,7 +23,6 @@ abstract contract ExitFixture is ProposalFixture {
         RollupState state = new RollupState();
         state.copyAccount(GATE, 1);
         state.copyAccount(WETH, 1);
-        state.copyAccount(COURIER, 1);
         state.copyAccount(address(tokenGate), 1);
         for (uint256 slot = 0; slot < 4; ++slot) {
             state.copy(GATE, bytes32(slot));
