@@ -1,4 +1,4 @@
-import { getTokenPair, poolAbi } from '@ande/sdk'
+import { deposit, getExitRecipient, getTokenPair, poolAbi } from '@ande/sdk'
 import type { Locator, Page } from 'playwright-core'
 import { erc20Abi, getAddress, parseEther, parseGwei, toHex } from 'viem'
 import { test } from 'vitest'
@@ -88,6 +88,47 @@ test.concurrent('a token whose name is markup goes in and out, and stays text', 
   expect(await l2.readContract({ ...balance, address: pair?.l2Token ?? '0x' })).toBe(
     parseEther('95'),
   )
+})
+
+test.concurrent('a user claims a deposit that the gate sent back', async (context) => {
+  const { user, open } = await newVisitor(context)
+  const deployer = await devnet.newUser({ l2: parseEther('1') })
+  // The constructor returns code that always reverts.
+  const data = '0x625f5ffd5f526003601df3'
+  const { contractAddress } = await devnet.onL2(deployer.l2Wallet.sendTransaction({ data }))
+  const rejected = { to: getAddress(contractAddress ?? ''), amount: parseEther('1'), force: true }
+  await devnet.onL1(deposit(user.l1Wallet, { ...rejected, l2Client: l2 }))
+  const page = await open('bridge')
+  await connect(page)
+
+  await sees(page.getByRole('listitem', { name: /^Deposit of/ }), 'Sent back')
+  const returned = page.getByRole('listitem', { name: /^Returned deposit of/ })
+  await button(returned, 'Claim').click()
+  await sees(returned, 'Complete')
+})
+
+test.concurrent('a contract wallet is asked to name an exit recipient', async (context) => {
+  const { expect } = context
+  const { user, site, open, inspect } = await newVisitor(context, { l2: parseEther('1') })
+  const recipient = (await devnet.newUser()).address
+  // The test wallet signs with a key, so only the page takes its account for a contract.
+  site.editNode = (response, request) =>
+    new RegExp(`eth_getCode.*${user.address}`, 'i').test(request)
+      ? response.replace('"0x"', '"0x00"')
+      : response
+  const page = await open('bridge')
+  await connect(page)
+
+  await button(page, 'Name an exit recipient').click()
+  await page.getByLabel('Exit recipient on L1').fill(user.address)
+  await button(page, 'Name the recipient').click()
+  expect(await alert(page, 'This could lose your funds')).toContain('sending chain only')
+  await inspect(page, 'exit-recipient')
+  await page.getByLabel('Exit recipient on L1').fill(recipient)
+  await button(page, 'Name the recipient').click()
+  await sees(page, `your funds go to ${recipient}`)
+  await page.getByText('Your wallet has no exit recipient').waitFor({ state: 'hidden' })
+  expect(await getExitRecipient(l2, user)).toBe(recipient)
 })
 
 /** Presses Tab until the element has the focus. */

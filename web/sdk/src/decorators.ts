@@ -4,10 +4,11 @@ import { getDeposits, getWithdrawals } from './bridge/history.js'
 import { sendMessageToL1, sendMessageToL2 } from './bridge/sendMessage.js'
 import { getBridgeState, getBridgeTrust } from './bridge/state.js'
 import { createTokenPair, deployL2Token, getTokenMetadata } from './bridge/tokens.js'
-import { getTokenPair, getTokenPairs } from './bridge/tokens.js'
+import { getTokenCap, getTokenPair, getTokenPairs } from './bridge/tokens.js'
 import { withdraw } from './bridge/withdraw.js'
 import type { L1Client, L2Client } from './chain.js'
 import { claimExitItem, getExitItems } from './exit/items.js'
+import { getExitRecipient, setExitRecipient } from './exit/recipient.js'
 import { endBridge, getExitStatus } from './exit/status.js'
 import { forceTransaction, getForcedQueue, getForcedStatus } from './forced.js'
 import { waitForForcedTransaction } from './forced.js'
@@ -34,6 +35,7 @@ const publicL1 = {
   getRewards,
   getStakeStatus,
   getStakingInfo,
+  getTokenCap,
   getTokenMetadata,
   getTokenPair,
   getTokenPairs,
@@ -61,8 +63,22 @@ const walletL1 = {
   sendMessageToL2,
   withdrawStake,
 }
-const publicL2 = { getBatches, getFees, getNodeStatus, getSchedule, getValidatorSet }
-const walletL2 = { deployL2Token, retryDeposit, sendAndWait, sendMessageToL1, withdraw }
+const publicL2 = {
+  getBatches,
+  getExitRecipient,
+  getFees,
+  getNodeStatus,
+  getSchedule,
+  getValidatorSet,
+}
+const walletL2 = {
+  deployL2Token,
+  retryDeposit,
+  sendAndWait,
+  sendMessageToL1,
+  setExitRecipient,
+  withdraw,
+}
 
 /** Actions without their first parameter, the client. */
 type Bound<actions> = {
@@ -100,7 +116,7 @@ export function walletActionsL1(): (client: L1Client) => WalletActionsL1 {
   return (client) => bind(walletL1, client)
 }
 
-/** Adds the node's own methods to a client of the rollup. */
+/** Adds the node's own methods and the reads of the gate to a client of the rollup. */
 export function publicActionsL2(): (client: L2Client) => PublicActionsL2 {
   return (client) => bind(publicL2, client)
 }

@@ -9,6 +9,7 @@ import {
 import type { AbiParameter } from 'viem'
 import { expect, test } from 'vitest'
 import { getTokenMetadata } from './bridge/tokens.js'
+import { limitedBridgeAbi } from './compat/abi.js'
 import { explainError } from './errors.js'
 import { errorsAbi } from './generated/abis.js'
 
@@ -27,7 +28,8 @@ test('every custom error of the contracts is decoded, also with extreme values',
     if (/^bytes\d/.test(type)) return stringToHex('key', { size: Number(type.slice(5)) })
     return { address: zeroAddress, bytes: '0x01', string: 'text', int256: -1n, bool: true }[type]
   }
-  for (const { name, inputs } of errorsAbi) {
+  const errors = [...errorsAbi, ...limitedBridgeAbi].filter((item) => item.type === 'error')
+  for (const { name, inputs } of errors) {
     const abi = [{ type: 'error', name, inputs }]
     const data = encodeErrorResult({ abi, args: inputs.map(largest) } as never)
     const error = await explain({ code: 3, message: 'execution reverted', data })
@@ -37,9 +39,9 @@ test('every custom error of the contracts is decoded, also with extreme values',
 })
 
 test("a revert that a wallet nests in its own error names the contract's remedy", async () => {
-  const data = encodeErrorResult({ abi: errorsAbi, errorName: 'BridgePaused', args: [86_400n] })
+  const data = encodeErrorResult({ abi: errorsAbi, errorName: 'BridgeStruck', args: [86_400n] })
   const error = await explain({ code: -32603, message: 'Internal error', data: { code: 3, data } })
-  expect(error.message).toMatch(/paused the bridge until 1970-01-02 00:00:00 UTC\. Try again/)
+  expect(error.message).toMatch(/with a strike at 1970-01-02 00:00:00 UTC\. Try again/)
 })
 
 test.each([

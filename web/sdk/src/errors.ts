@@ -8,6 +8,7 @@ import {
   type DecodeErrorResultReturnType,
   type Hex,
 } from 'viem'
+import { limitedBridgeAbi } from './compat/abi.js'
 import { errorsAbi } from './generated/abis.js'
 import { formatDate, printable } from './utils/text.js'
 
@@ -27,8 +28,10 @@ export type AndeErrorKind =
   | 'timeout'
   | 'unknown'
 
+const KNOWN_ERRORS = [...errorsAbi, ...limitedBridgeAbi] as const
+
 /** A decoded custom error of a contract. */
-export type ContractError = DecodeErrorResultReturnType<typeof errorsAbi>
+export type ContractError = DecodeErrorResultReturnType<typeof KNOWN_ERRORS>
 
 /** An error whose message says what failed and what to do about it. */
 export class AndeError extends Error {
@@ -120,12 +123,21 @@ function decodeRevert(links: Link[]): ContractError | undefined {
   const candidates = links.flatMap(({ raw, data }) => [raw, data, (data as Link | null)?.data])
   for (const data of candidates.filter((it): it is Hex => isHex(it))) {
     try {
-      return decodeErrorResult({ abi: errorsAbi, data })
+      return decodeErrorResult({ abi: KNOWN_ERRORS, data })
     } catch {
       // The data belongs to a contract that is not ours.
     }
   }
   return undefined
+}
+
+export const NOT_LAUNCHED = 'The chain has not launched or is halted. Try again when it runs.'
+
+export function describeStrike(since: bigint | number): string {
+  return (
+    `The guardian stopped deposits and records with a strike at ${formatDate(since)}. Try again ` +
+    'when it is lifted. Withdrawals that are ready can still be claimed.'
+  )
 }
 
 function describe(error: ContractError): string {
@@ -151,8 +163,10 @@ function describe(error: ContractError): string {
       return `The successor ${args[0]} has taken the bridge over. Use that contract.`
     case 'BridgePaused':
       return `The guardian has paused the bridge until ${formatDate(args[0])}. Try again then.`
+    case 'BridgeStruck':
+      return describeStrike(args[0])
     case 'CapReached':
-      return `The bridge may hold at most ${formatEther(args[0])} ETH. Deposit less.`
+      return `The bridge may hold at most ${args[0]} of this asset, in its smallest unit. Deposit less.`
     case 'ERC20InsufficientBalance':
       return `${args[0]} has ${args[1]} token units, but needs ${args[2]}. Use a lower amount.`
     case 'Expired':
@@ -166,9 +180,9 @@ function describe(error: ContractError): string {
     case 'NotAllowed':
       return `Registration needs permission. Ask the chain's owner to allow ${args[0]}.`
     case 'NotDelivered':
-      return 'The recipient rejects the message, or it is already delivered. Check the recipient.'
+      return 'The recipient rejects the message, or it is already delivered or sent back. Read its status.'
     case 'NotLaunched':
-      return 'The chain has not launched or is halted. Try again when it runs.'
+      return NOT_LAUNCHED
     case 'NotUnlocked':
       return args[0]
         ? `The stake is locked until ${formatDate(args[0])}. Try again then.`
@@ -179,10 +193,14 @@ function describe(error: ContractError): string {
     }
     case 'PausedFor':
       return `The guardian has paused this function until ${formatDate(args[1])}. Try again then.`
+    case 'ProposalNotApproved':
+      return `Proposal ${args[0]} lacks an approval that it needs. Wait for the votes.`
+    case 'ProposalNotOpen':
+      return `Proposal ${args[0]} is not open. Read the bridge's state again.`
     case 'SetFull':
       return `All seats are taken. Stake more than ${formatEther(args[0])} tokens.`
     case 'SignerInUse':
-      return `The key ${args[0]} already belongs to a validator. Create a new key.`
+      return `The key ${args[0]} already belongs to a validator or an attester. Create a new key.`
     case 'TooEarly':
       return args[0]
         ? `This is possible from ${formatDate(args[0])}. Try again then.`
@@ -190,7 +208,7 @@ function describe(error: ContractError): string {
     case 'TransferAmountMismatch':
       return 'The token charges a fee on transfers, which is not supported. Use another token.'
     case 'Unauthorized':
-      return `${args[0]} may not do this. Send from the owner's account.`
+      return `${args[0]} may not do this. Send from the account that owns the funds or the role.`
     case 'UnknownRoot':
       return `The record of batch ${args[0]} was struck. Wait for the next record.`
     case 'UnknownValidator':

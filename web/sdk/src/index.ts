@@ -3,7 +3,6 @@ export {
   getWithdrawalStatus,
   waitForWithdrawal,
   type ClaimWithdrawalParameters,
-  type Debt,
   type GetWithdrawalStatusParameters,
   type WaitForWithdrawalParameters,
   type WithdrawalStatus,
@@ -39,20 +38,22 @@ export {
   getBridgeTrust,
   type BridgeState,
   type BridgeTrust,
-  type Notice,
   type TargetChainParameter,
 } from './bridge/state.js'
 export {
   createTokenPair,
   deployL2Token,
+  getTokenCap,
   getTokenMetadata,
   getTokenPair,
   getTokenPairs,
   type CreateTokenPairParameters,
   type DeployL2TokenParameters,
+  type GetTokenCapParameters,
   type GetTokenPairParameters,
   type GetTokenPairsParameters,
   type PairAddresses,
+  type TokenCap,
   type TokenMetadata,
   type TokenPair,
   type TokensParameter,
@@ -70,6 +71,7 @@ export {
   type L1Client,
   type L2Client,
 } from './chain.js'
+export { limitedBridgeAbi } from './compat/abi.js'
 export {
   publicActionsL1,
   publicActionsL2,
@@ -88,6 +90,11 @@ export {
   type ExitItem,
   type GetExitItemsParameters,
 } from './exit/items.js'
+export {
+  getExitRecipient,
+  setExitRecipient,
+  type SetExitRecipientParameters,
+} from './exit/recipient.js'
 export {
   endBridge,
   getExitStatus,
@@ -161,6 +168,8 @@ export {
   type Validator,
 } from './staking/validators.js'
 export type { Message, MessageId } from './bridge/message.js'
+export type { Proposal } from './bridge/proposal.js'
+export type { BridgeCapabilities, Debt, Notice } from './compat/bridge.js'
 export * from './generated/abis.js'
 export type { Page, SearchParameters } from './utils/logs.js'
 export type { Status, WaitParameters } from './utils/status.js'

@@ -10,6 +10,7 @@ import {
   toFunctionSelector,
   toHex,
   zeroHash,
+  type Address,
 } from 'viem'
 import { generatePrivateKey, privateKeyToAddress } from 'viem/accounts'
 import { describe, expect, test } from 'vitest'
@@ -117,6 +118,10 @@ describe.concurrent('the bridge', () => {
     const onRollup = () =>
       l2Client.readContract({ ...balanceOf, address: pair.l2Token, args: [address] })
     expect(await onRollup()).toBe(amount)
+    expect(await sdk.getTokenCap(l1, { targetChain, token })).toEqual({
+      cap: null,
+      balance: amount,
+    })
 
     const to = newAddress()
     const out = await sdk.withdraw(l2Wallet, { l1Client, token, amount: ONE, to })
@@ -200,10 +205,34 @@ describe.concurrent('the bridge', () => {
     expect(await l1.getTransactionCount({ address, blockTag: 'pending' })).toBe(0)
   })
 
-  test('explains a revert of the contract before the wallet signs', async () => {
-    const { l1Wallet } = await newUser({ l1: ONE * ONE })
-    const aboveCap = sdk.deposit(l1Wallet, { l2Client, amount: (ONE * ONE) / 2n })
-    await expectFailure(aboveCap, 'reverted', /may hold at most [\d.]+ ETH/)
+  test('returns ether that the recipient rejects, as a withdrawal to its sender', async () => {
+    const [user, deployer] = await Promise.all([newUser(), newUser({ l2: ONE })])
+    const { address: to } = await deployReceiver(devnet, deployer, 'l2')
+    const hash = await sdk.deposit(user.l1Wallet, { l2Client, to, amount: ONE, force: true })
+    const returned = await sdk.waitForDeposit(l1, { l2Client, hash })
+    if (returned.status !== 'returned') expect.unreachable(returned.description)
+    const { amount } = returned.message
+    const { items } = await sdk.getWithdrawals(l1, { l2Client, address: user.address, tokens: [] })
+    expect(items).toMatchObject([{ number: returned.withdrawal, to: user.address, amount }])
+
+    const withdrawal = { l2Client, number: returned.withdrawal }
+    expect((await sdk.waitForWithdrawal(l1, withdrawal)).status).toBe('ready-to-claim')
+    const before = await l1.getBalance(user)
+    await onL1(sdk.claimWithdrawal(deployer.l1Wallet, withdrawal))
+    expect(await l1.getBalance(user)).toBe(before + amount)
+  })
+
+  test('stores and removes an exit recipient, which must accept ether on L1', async () => {
+    const [{ address, l2Wallet }, recipient] = [await newUser({ l2: ONE }), newAddress()]
+    const name = (recipient: Address | null) =>
+      sdk.setExitRecipient(l2Wallet, { l1Client, recipient })
+    const named = () => sdk.getExitRecipient(l2Client, { address })
+    await expectFailure(name(manifest.token), 'unsafe', /rejects ether/)
+    expect(await named()).toBeNull()
+    await onL2(name(recipient))
+    expect(await named()).toBe(recipient)
+    await onL2(name(null))
+    expect(await named()).toBeNull()
   })
 
   test('distinguishes an unknown transaction from an unknown number', async () => {
@@ -233,6 +262,11 @@ describe.concurrent('the bridge', () => {
       guardian: await l1.readContract({ ...consensus, functionName: 'guardian' }),
       ownerDelay: null,
       delay: 20,
+      capabilities: { hasAdmin: true },
+      struckAt: null,
+      proposal: null,
+      recordsOverdueSince: null,
+      leftToday: trust.balance,
       pausedUntil: null,
       successor: null,
       nextVerifier: null,

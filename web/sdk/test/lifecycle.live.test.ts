@@ -1,6 +1,7 @@
 // These tests stop the chain and move the clock of L1, so they have their own devnet and run in order.
 import * as sdk from '@ande/sdk'
-import { createPublicClient, createWalletClient, erc20Abi, http, parseEther, toHex } from 'viem'
+import { createPublicClient, createWalletClient, erc20Abi, http, parseEther } from 'viem'
+import { toFunctionSelector, toHex, zeroAddress } from 'viem'
 import type { Address, Hash } from 'viem'
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts'
 import { afterAll, describe, expect, test } from 'vitest'
@@ -25,10 +26,10 @@ afterAll(async () => {
 const tokensOf = (owner: Address, address = manifest.token) =>
   l1.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [owner] })
 
-/** Moves L1 to a noon at least `days` ahead, far from the renewal of the daily limit. */
 async function skipDays(days: number) {
-  const today = Math.ceil(Number((await l1.getBlock()).timestamp) / DAY)
-  await anvil.setNextBlockTimestamp({ timestamp: BigInt((today + days) * DAY + DAY / 2) })
+  const { timestamp } = await l1.getBlock()
+  // The extra hour puts the next block safely beyond a deadline of whole days.
+  await anvil.setNextBlockTimestamp({ timestamp: timestamp + BigInt(days * DAY + 3_600) })
   await anvil.mine({ blocks: 1 })
 }
 
@@ -37,9 +38,53 @@ async function impersonate(address: Address) {
   return createWalletClient({ account: address, chain: devnet.l1Chain, transport: http() })
 }
 
-const [holder, payer] = await Promise.all([newUser({ l2: 5n * ONE }), newUser()])
+const [holder, saver, payer] = await Promise.all([
+  newUser({ l2: 5n * ONE }),
+  newUser({ l2: ONE }),
+  newUser(),
+])
+const exitRecipient = privateKeyToAccount(generatePrivateKey()).address
+const bridge = { address: manifest.bridge, abi: sdk.bridgeAbi }
+const bridgeState = () => sdk.getBridgeState(l1, { targetChain })
 let token: Address
 let withdrawals: Record<'large' | 'ether' | 'token', Hash>
+
+describe("after the owner's changes", async () => {
+  const owner = await impersonate(present((await sdk.getBridgeTrust(l1, { targetChain })).owner))
+  const deposit = (more = {}) =>
+    sdk.deposit(payer.l1Wallet, { l2Client: devnet.l2, amount: ONE, ...more })
+
+  test('a deposit above the cap is rejected', async () => {
+    const { cap, balance } = await bridgeState()
+    const setCap = (value: bigint) =>
+      onL1(owner.writeContract({ ...bridge, functionName: 'setCap', args: [zeroAddress, value] }))
+    await setCap(balance + ONE / 2n)
+    await expectFailure(deposit(), 'not-possible', /takes only 0.5 ETH more/)
+    await setCap(present(cap))
+  })
+
+  test('a deposit must accept the open proposal', async () => {
+    const address = await l1.readContract({ ...bridge, functionName: 'admin' })
+    const admin = { address, abi: sdk.adminAbi }
+    const calls = [{ target: bridge.address, data: toFunctionSelector('sent()') }]
+    const { blockNumber } = await onL1(
+      owner.writeContract({ ...admin, functionName: 'propose', args: [calls] }),
+    )
+    const proposedAt = Number((await l1.getBlock({ blockNumber })).timestamp)
+    expect((await bridgeState()).proposal).toMatchObject({
+      id: 1n,
+      proposedAt,
+      earliestAt: proposedAt + 2 * DAY,
+      dueAt: null,
+      lapsesAt: proposedAt + 30 * DAY,
+      calls: [{ data: toFunctionSelector('sent()') }],
+    })
+    await expectFailure(deposit(), 'unsafe', /proposal 1 can change the bridge/)
+    await onL1(deposit({ acceptProposal: 1n }))
+    await onL1(owner.writeContract({ ...admin, functionName: 'withdraw', args: [1n] }))
+    expect((await bridgeState()).proposal).toBeNull()
+  })
+})
 
 describe.concurrent('while the chain runs', () => {
   test('a validator earns the rewards of a closed epoch', async ({ expect }) => {
@@ -83,6 +128,7 @@ describe.concurrent('while the chain runs', () => {
   test('a holder makes deposits and withdrawals, and the exit is closed', async ({ expect }) => {
     const { l1Wallet, l2Wallet } = holder
     const [l1Client, l2Client] = [l1, devnet.l2]
+    await onL2(sdk.setExitRecipient(saver.l2Wallet, { l1Client, recipient: exitRecipient }))
     token = await deployToken(devnet, holder)
     await onL1(sdk.createTokenPair(l1Wallet, { targetChain, token }))
     await onL2(sdk.deployL2Token(l2Wallet, { l1Client, token }))
@@ -122,7 +168,7 @@ describe('after the chain has stalled', () => {
     await expectFailure(exit, 'unsafe', /last validator/)
   })
 
-  test('deposits wait, and a pause stops deposits and claims', async () => {
+  test('deposits wait for a block', async () => {
     const { l1Wallet } = holder
     await onL1(sdk.deposit(l1Wallet, { l2Client, token, amount: 2n * ONE, force: true }))
     const { transactionHash: hash } = await onL1(
@@ -132,38 +178,42 @@ describe('after the chain has stalled', () => {
     await expect
       .poll(async () => (await sdk.getDepositStatus(l1, { l2Client, hash })).status)
       .toBe('waiting-for-block')
+  })
 
+  test('a strike stops deposits, while a ready withdrawal is paid in full', async () => {
     await skipDays(0)
     const guardian = await impersonate(
       present((await sdk.getBridgeTrust(l1, { targetChain })).guardian),
     )
-    const bridge = { address: manifest.bridge, abi: sdk.bridgeAbi }
-    await onL1(guardian.writeContract({ ...bridge, functionName: 'pause' }))
-    await expectFailure(
-      sdk.deposit(l1Wallet, { l2Client, amount: ONE, force: true }),
-      'not-possible',
-      /paused/,
+    const { blockNumber } = await onL1(
+      guardian.writeContract({ ...bridge, functionName: 'strike', args: [0n] }),
     )
-    const status = await sdk.getWithdrawalStatus(l1, { l2Client, hash: withdrawals.ether })
-    expect(status.status).toBe('waiting-for-unpause')
-    await onL1(guardian.writeContract({ ...bridge, functionName: 'unpause' }))
-  })
+    const { timestamp } = await l1.getBlock({ blockNumber })
+    expect(await bridgeState()).toMatchObject({ struckAt: Number(timestamp), pausedUntil: null })
+    await expectFailure(
+      sdk.deposit(holder.l1Wallet, { l2Client, amount: ONE, force: true }),
+      'not-possible',
+      /with a strike/,
+    )
 
-  test('the daily limit withholds a part of a withdrawal, and releases more the next day', async () => {
     const large = { l2Client, hash: withdrawals.large }
     const before = await tokensOf(holder.address, token)
     await onL1(sdk.claimWithdrawal(payer.l1Wallet, large))
-    const paid = (await tokensOf(holder.address, token)) - before
-    expect(paid).toBe((102n * ONE) / 10n)
-    expect(await sdk.getWithdrawalStatus(l1, large)).toMatchObject({
-      status: 'waiting-for-limit',
-      debt: { owed: 50n * ONE - paid, collectable: 0n },
+    expect(await tokensOf(holder.address, token)).toBe(before + 50n * ONE)
+    expect((await sdk.getWithdrawalStatus(l1, large)).status).toBe('claimed')
+    await onL1(guardian.writeContract({ ...bridge, functionName: 'lift' }))
+    expect((await bridgeState()).struckAt).toBeNull()
+  })
+
+  test('records are overdue after 21 days, long before the bridge can end', async () => {
+    expect((await bridgeState()).recordsOverdueSince).toBeNull()
+    await skipDays(21)
+    const { recordsOverdueSince, endsAt, exitBlock } = await bridgeState()
+    expect(endsAt).toBe(present(recordsOverdueSince) + 90 * DAY)
+    expect(await sdk.getExitStatus(l1, { targetChain })).toMatchObject({
+      status: 'operating',
+      blockNumber: exitBlock,
     })
-    await skipDays(0)
-    const next = await sdk.getWithdrawalStatus(l1, large)
-    if (next.status !== 'ready-to-collect') expect.unreachable(next.description)
-    await onL1(sdk.claimWithdrawal(payer.l1Wallet, large))
-    expect(await tokensOf(holder.address, token)).toBe(before + paid + next.debt.collectable)
   })
 
   test('an owner registers, adds stake, exits and gets the stake back', async () => {
@@ -278,9 +328,9 @@ describe('after the chain has stalled', () => {
     await expectFailure(sdk.redeemFromPool(l1Wallet, target), 'not-possible', /owes .* nothing/)
   })
 
-  test('the exit pays balances, withdrawals, debts and undelivered deposits', async () => {
+  test('the exit pays balances, withdrawals, and returned and undelivered deposits', async () => {
     const { address } = holder
-    await skipDays(30)
+    await skipDays(90)
     expect((await sdk.getExitStatus(l1, { targetChain })).status).toBe('ready-to-end')
     const [early] = (await sdk.getExitItems(l1, { l2Client, address })).slice(-1)
     const tooEarly = sdk.claimExitItem(payer.l1Wallet, { targetChain, item: present(early) })
@@ -293,12 +343,11 @@ describe('after the chain has stalled', () => {
 
     const items = await sdk.getExitItems(l1, { l2Client, address })
     expect(items).toMatchObject([
-      { kind: 'debt', token },
       { kind: 'withdrawal', token, amount: 7n * ONE },
       { kind: 'withdrawal', token: null, amount: ONE },
+      { kind: 'withdrawal', token: null, to: address },
       { kind: 'deposit', token: null, amount: 4n * ONE },
       { kind: 'deposit', token, amount: 2n * ONE },
-      { kind: 'deposit', token: null },
       { kind: 'balance', token: null, amount: await l2Client.getBalance({ address }) },
       { kind: 'balance', token, amount: 43n * ONE },
     ])
@@ -309,6 +358,19 @@ describe('after the chain has stalled', () => {
     const ether = items.reduce((sum, item) => (item.token ? sum : sum + item.amount), 0n)
     expect(await l1.getBalance({ address })).toBe(before + ether)
     expect(await tokensOf(address, token)).toBe(1_000_000n * ONE)
+    expect(await sdk.getExitItems(l1, { l2Client, address })).toEqual([])
+  })
+
+  test('the exit pays the recipient that an account has named', async () => {
+    const { address } = saver
+    const amount = await l2Client.getBalance({ address })
+    const items = await sdk.getExitItems(l1, { l2Client, address })
+    expect(items).toMatchObject([
+      { kind: 'recipient', to: exitRecipient, amount: 0n },
+      { kind: 'balance', to: exitRecipient, amount, sender: null },
+    ])
+    for (const item of items) await onL1(sdk.claimExitItem(payer.l1Wallet, { targetChain, item }))
+    expect(await l1.getBalance({ address: exitRecipient })).toBe(amount)
     expect(await sdk.getExitItems(l1, { l2Client, address })).toEqual([])
   })
 })

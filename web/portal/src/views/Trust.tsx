@@ -1,7 +1,7 @@
 import { type BridgeTrust, getBridgeTrust } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { contractOf } from '../chains.ts'
-import { ETHER, amount, duration, plain, plural } from '../format.ts'
+import { ETHER, amount, count, duration, plain } from '../format.ts'
 import { useL1Poll } from '../hooks/l1.ts'
 import { usePortal } from '../portal.ts'
 import { Hex } from '../ui/Hex.tsx'
@@ -10,6 +10,7 @@ import { Notice } from '../ui/Notice.tsx'
 import { Pending } from '../ui/Pending.tsx'
 import { L1Prompt } from '../wallet/prompts.tsx'
 import { BridgeNotices } from './bridge/BridgeNotices.tsx'
+import { powersOf } from './powers.ts'
 import { type Registry, readRegistry, smallestQuorum } from './validators.ts'
 
 const INTERVAL_MS = 60_000
@@ -48,64 +49,49 @@ function Attesters({ trust: { attesters, verifier } }: { trust: BridgeTrust }): 
 
 function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }): JSX.Element {
   const { chain } = usePortal()
-  const { attesters, guardian, owner, ownerDelay } = trust
+  const { capabilities, exitBlock, guardian, owner, ownerDelay } = trust
   const stakes = registry.validators
     .filter(({ status }) => status === 'active')
     .map((it) => it.stake)
   const total = stakes.reduce((sum, stake) => sum + stake, 0n)
-  const quorum = smallestQuorum(stakes)
-  const approvers = attesters
-    ? `${attesters.threshold} of ${plural(attesters.members.length, 'attester')}`
-    : 'the verifier'
-  const delay = duration(trust.delay)
+  const fewest = `today as few as ${smallestQuorum(stakes)} of ${stakes.length}`
+  const powers = powersOf(trust, `validators that hold two thirds of the stake (${fewest})`)
   return (
     <>
       <BridgeNotices bridge={trust} />
       <Notice tone="info" title="In short">
-        Your funds can be stolen by {approvers} together with the owner, or with validators that
-        hold two thirds of the stake (today as few as {quorum} of {stakes.length}).{' '}
-        {guardian
-          ? `The guardian then has ${delay} to stop the theft.`
-          : 'No guardian is appointed to stop such a theft.'}{' '}
-        The owner can also replace the bridge after 60 days of notice.
+        {powers.summary}
       </Notice>
       <Facts look="tiles">
         <Fact name="The bridge holds">{amount(trust.balance, ETHER)}</Fact>
         <Fact name="Deposit cap">{trust.cap === null ? 'Closed' : amount(trust.cap, ETHER)}</Fact>
-        <Fact name="Can leave today">{amount(trust.leftToday, ETHER)}</Fact>
-        <Fact name="Withdrawal delay">{delay}</Fact>
+        {!capabilities.hasAdmin && (
+          <Fact name="Can leave today">{amount(trust.leftToday, ETHER)}</Fact>
+        )}
+        <Fact name="Withdrawal delay">{duration(trust.delay)}</Fact>
       </Facts>
       <div class="columns">
         <Card title="Validators" aside={<Badge tone="info">{stakes.length} active</Badge>}>
           <p>
-            Validators order transactions and post them to L1. Alone they can steal nothing. With a
-            third of the stake they can stop new withdrawals. Forging a withdrawal costs them no
-            stake.
+            Validators order transactions and post them to L1. {powers.validators} Forging a
+            withdrawal costs them no stake.
           </p>
           <Facts>
             <Fact name="Active stake">{amount(total, registry.unit)}</Fact>
           </Facts>
         </Card>
-        <Attesters trust={trust} />
+        {capabilities.hasVerifier && <Attesters trust={trust} />}
         <Card
           title="Guardian"
           aside={guardian ? <Hex value={guardian} /> : <Badge tone="warning">None</Badge>}
         >
-          <p>
-            The guardian can cancel a forged withdrawal during the delay of {delay}, and can pause
-            all payments for 7 days in every 28. It can steal nothing, but it can hold up honest
-            withdrawals in the same way.
-          </p>
+          <p>{powers.guardian}</p>
         </Card>
         <Card
           title="Owner"
           aside={owner ? <Hex value={owner} /> : <Badge tone="neutral">None</Badge>}
         >
-          <p>
-            The owner appoints the guardian. With 60 days of notice it can replace the bridge or the
-            attesters, and take whatever is left. Withdraw within 28 days if this page announces a
-            change that you do not trust.
-          </p>
+          <p>{powers.owner}</p>
           {owner && (
             <Facts>
               <Fact name="Timelock">
@@ -115,11 +101,22 @@ function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }
           )}
         </Card>
         <Card title="If withdrawals stop">
-          <p>
-            After 30 days without an attested block, anyone can end the bridge. You then recover
-            your balance in the last attested block with <code>ande bridge exit</code>, and need
-            nobody's permission. Later transactions do not count.
-          </p>
+          {powers.end ? (
+            <p>
+              After {powers.end} without an attested block, anyone can end the bridge. You then
+              recover your balance in the exit block with <code>ande bridge exit</code>, and need
+              nobody's permission. Later transactions do not count.
+              {capabilities.hasAdmin &&
+                ' A contract wallet must have named an exit recipient before that block.'}
+            </p>
+          ) : (
+            <p>This bridge has no exit. Your funds stay in it until the owner replaces it.</p>
+          )}
+          {exitBlock !== null && (
+            <Facts>
+              <Fact name="Exit block">{count(exitBlock)}</Fact>
+            </Facts>
+          )}
         </Card>
         <Card title="This site">
           <p>

@@ -20,6 +20,7 @@ export const depositJourney: (status: DepositStatus) => Journey = journeyOf<Depo
     'waiting-for-finality': [1, 'waiting', 'In progress'],
     'waiting-for-block': [2, 'waiting', 'In progress'],
     rejected: [2, 'stuck', 'Rejected'],
+    returned: [2, 'stuck', 'Sent back'],
     'bridge-ended': [2, 'stuck', 'Bridge ended'],
     delivered: [3, 'complete', 'Complete'],
   },

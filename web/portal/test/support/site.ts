@@ -20,6 +20,8 @@ const TYPES: Record<string, string> = {
   '.svg': 'image/svg+xml',
 }
 
+type Edit = (response: string, request: string) => string
+
 /** A web host for the portal. Like a node, it serves JSON-RPC on the same origin. */
 export class Site {
   url = ''
@@ -29,7 +31,9 @@ export class Site {
   config?: string
   nodeIsUp = true
   /** Edits the responses of L1. */
-  editL1 = (response: string): string => response
+  editL1: Edit = (response) => response
+  /** Edits the responses of the node. */
+  editNode: Edit = (response) => response
   private readonly closers: (() => void)[] = []
 
   static async start(dist: string, manifest: Manifest): Promise<Site> {
@@ -37,7 +41,7 @@ export class Site {
     const origin = await site.listen((request, response) => {
       if (request.method === 'GET') return site.serve(dist, request, response)
       if (!site.nodeIsUp) return response.destroy()
-      return forward(manifest.validators[0]?.rpc ?? '', request, response)
+      return forward(manifest.validators[0]?.rpc ?? '', request, response, site.editNode)
     })
     site.url = origin + PATH
     site.l1Url = await site.listen((request, response) => {
@@ -77,12 +81,13 @@ async function forward(
   url: string,
   request: IncomingMessage,
   response: ServerResponse,
-  edit = (body: string) => body,
+  edit: Edit,
 ): Promise<void> {
   const headers = { 'content-type': 'application/json' }
   try {
-    const upstream = await fetch(url, { method: 'POST', headers, body: await text(request) })
-    const body = edit(await upstream.text())
+    const sent = await text(request)
+    const upstream = await fetch(url, { method: 'POST', headers, body: sent })
+    const body = edit(await upstream.text(), sent)
     response.writeHead(upstream.status, headers).end(body)
   } catch {
     response.destroy()

@@ -1,16 +1,14 @@
 // The checks that keep a transfer from losing funds. They equal those of `ande bridge`.
-import { isAddressEqual, type Address, type Client } from 'viem'
+import { formatEther, isAddressEqual, type Address, type Client } from 'viem'
 import { getChainId, getCode } from 'viem/actions'
 import { gateAddress, type L2Client } from '../chain.js'
-import { AndeError, explainError, isRevert } from '../errors.js'
+import { AndeError, describeStrike, explainError, isRevert, NOT_LAUNCHED } from '../errors.js'
 import { bridgeAbi, gateAbi } from '../generated/abis.js'
 import { getNodeStatus } from '../node.js'
 import { contractAt, ethCall } from '../utils/contract.js'
 import { formatDate } from '../utils/text.js'
 import type { BridgeState } from './state.js'
-
-/** A deposit is unsafe if anyone can end the bridge within this many seconds. */
-const END_MARGIN = 7 * 86_400
+import type { TokenCap } from './tokens.js'
 
 export const ENDED = 'The bridge has ended. Recover your funds through the exit.'
 
@@ -19,13 +17,23 @@ export type ForceParameter = {
   force?: boolean
 }
 
+export type ProposalParameter = {
+  /** The ID of an open proposal that the sender trusts. Unlike `force`, it skips no other check. */
+  acceptProposal?: bigint
+}
+
 export function unsafe(risk: string): AndeError {
   return new AndeError('unsafe', `${risk} Nothing was sent.`)
 }
 
 /** Rejects a deposit that the current rules may not pay back. */
-export function checkDeposit(state: BridgeState, force?: boolean): void {
+export function checkDeposit(
+  state: BridgeState,
+  { force, acceptProposal }: ForceParameter & ProposalParameter = {},
+): void {
   if (state.hasEnded) throw new AndeError('not-possible', ENDED)
+  if (state.struckAt) throw new AndeError('not-possible', describeStrike(state.struckAt))
+  if (state.cap === null) throw new AndeError('not-possible', NOT_LAUNCHED)
   if (state.pausedUntil) {
     const until = formatDate(state.pausedUntil)
     throw new AndeError('not-possible', `The bridge is paused until ${until}. Try again then.`)
@@ -39,15 +47,51 @@ export function checkDeposit(state: BridgeState, force?: boolean): void {
     const time = formatDate(state.nextVerifier.effectiveAt)
     throw unsafe(`From ${time}, another verifier decides which withdrawals the bridge pays.`)
   }
-  if (state.endsAt && state.endsAt <= state.now + END_MARGIN) {
-    const time = formatDate(state.endsAt)
-    throw unsafe(`Roots are not being recorded, so anyone can end the bridge from ${time}.`)
+  if (state.recordsOverdueSince !== null && state.endsAt !== null) {
+    const [since, end] = [formatDate(state.recordsOverdueSince), formatDate(state.endsAt)]
+    throw unsafe(`Records are overdue since ${since}, so anyone can end the bridge from ${end}.`)
   }
+  if (state.proposal && state.proposal.id !== acceptProposal) {
+    const { id, earliestAt, lapsesAt } = state.proposal
+    throw unsafe(
+      `The owner's proposal ${id} can change the bridge between ${formatDate(earliestAt)} and ` +
+        `${formatDate(lapsesAt)}. Accept it only if you trust it, or wait until it is decided.`,
+    )
+  }
+}
+
+/** Rejects a deposit of ether that would lift the bridge's balance above its cap. */
+export function checkEtherCap({ cap, balance }: BridgeState, amount: bigint): void {
+  if (cap === null || balance + amount <= cap) return
+  const left = formatEther(cap > balance ? cap - balance : 0n)
+  throw new AndeError(
+    'not-possible',
+    `The bridge may hold at most ${formatEther(cap)} ETH, so it takes only ${left} ETH more. ` +
+      "Deposit less, or ask the chain's owner to raise the cap.",
+  )
+}
+
+/** Rejects a deposit of tokens above their cap, before its approval costs gas. */
+export function checkTokenCap({ cap, balance }: TokenCap, amount: bigint): void {
+  if (cap === null || balance + amount <= cap) return
+  const message =
+    cap > balance
+      ? `The bridge takes only ${cap - balance} more of this token, in its smallest unit. ` +
+        "Deposit less, or ask the chain's owner to raise the token's cap."
+      : "The bridge takes no more of this token. Ask the chain's owner to raise the token's cap."
+  throw new AndeError('not-possible', message)
 }
 
 /** Rejects a withdrawal that this bridge will not pay. */
 export function checkWithdrawal(state: BridgeState, force?: boolean): void {
   if (state.hasEnded) throw new AndeError('not-possible', ENDED)
+  if (state.recordsOverdueSince !== null) {
+    throw new AndeError(
+      'not-possible',
+      `Records are overdue since ${formatDate(state.recordsOverdueSince)}, so nodes accept only ` +
+        'forced transactions. Force the withdrawal, or wait for the next record or the exit.',
+    )
+  }
   const earliestClaim = Math.max(state.now + state.delay, state.pausedUntil ?? 0)
   if (!force && state.successor && state.successor.effectiveAt <= earliestClaim) {
     const time = formatDate(state.successor.effectiveAt)

@@ -23,6 +23,9 @@ test.each<[string, number | null, Case]>([
   ['waiting-for-batch', 60, { isPosted: false }],
   ['waiting-for-record', 60, {}],
   ['waiting-for-record', 560, { pausedUntil: 1_500 }],
+  ['waiting-for-record', null, { struckAt: 900 }],
+  ['waiting-for-delay', 1, { record: record(1_001), struckAt: 900 }],
+  ['ready-to-claim', null, { record: record(1_000), struckAt: 900 }],
   ['waiting-for-delay', 1, { record: record(1_001) }],
   ['waiting-for-delay', 500, { record: record(1_001), pausedUntil: 1_500 }],
   ['ready-to-claim', null, { record: record(1_000), pausedUntil: 1_000 }],
@@ -38,6 +41,7 @@ test.each<[string, number | null, Case]>([
   const bridge = {
     now: 1_000,
     delay: 60,
+    struckAt: 0,
     pausedUntil: 0,
     hasEnded: false,
     hasMoved: false,

@@ -1,29 +1,19 @@
 import { decodeFunctionData, isAddressEqual, parseEventLogs } from 'viem'
 import type { Address, Hash, Hex } from 'viem'
 import { gateAddress, type L1Client, type L2Client } from '../chain.js'
+import { collectCall, isClaimed, readCondition, readDebt } from '../compat/bridge.js'
+import type { Condition, Debt } from '../compat/bridge.js'
 import { AndeError } from '../errors.js'
-import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
+import { bridgeAbi, gateAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
-import { chainTime, contractAt, unlessReverted, type Contract } from '../utils/contract.js'
+import { chainTime, unlessReverted, type Contract } from '../utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { findReceipt, waitWhileWaiting, type Status, type WaitParameters } from '../utils/status.js'
-import { formatDate, formatDuration } from '../utils/text.js'
+import { DAY, formatDate, formatDuration } from '../utils/text.js'
 import { ENDED } from './checks.js'
-import { messageLeaf, numberIn, parseMessage, tokenRecipient, validNumber } from './message.js'
+import { numberIn, parseMessage, tokenRecipient, validNumber } from './message.js'
 import type { Message, MessageId, RpcMessage } from './message.js'
 import { bridgeOf } from './state.js'
-
-const DAY = 86_400
-
-/** The amount that the daily limit has withheld from an account, over all of its withdrawals. */
-export type Debt = {
-  /** The bridge or the token bridge that owes it. */
-  contract: Address
-  to: Address
-  owed: bigint
-  /** The part of `owed` that can be collected now. */
-  collectable: bigint
-}
 
 type Sent = { number: bigint; message: Message }
 type Proof = { batchIndex: bigint; proof: readonly Hash[] }
@@ -45,12 +35,12 @@ export type WithdrawalFacts = {
   record: (Proof & { readyAt: number }) | null
   isClaimed: boolean
   debt: Debt | null
-  bridge: { now: number; delay: number; pausedUntil: number; hasEnded: boolean; hasMoved: boolean }
+  bridge: Omit<Condition, 'consensus'> & { now: number }
 }
 
 export function withdrawalStatusOf(facts: WithdrawalFacts): WithdrawalStatus {
   const { message, record, debt } = facts
-  const { now, delay, pausedUntil, hasEnded, hasMoved } = facts.bridge
+  const { now, delay, struckAt, pausedUntil, hasEnded, hasMoved } = facts.bridge
   const sent = { number: message.number, message }
   const report = <name extends string>(status: name, description: string, seconds?: number) => ({
     status,
@@ -90,9 +80,15 @@ export function withdrawalStatusOf(facts: WithdrawalFacts): WithdrawalStatus {
     const description = `You can claim it in ${formatDuration(readyAt - now)}.`
     return { ...report('waiting-for-delay', description, readyAt - now), readyAt }
   }
+  const then = `A delay of ${formatDuration(delay)} follows.`
+  if (struckAt) {
+    const description =
+      `The guardian stopped new records at ${formatDate(struckAt)}, so it waits until that ` +
+      `strike is lifted. ${then}`
+    return report(facts.isPosted ? 'waiting-for-record' : 'waiting-for-batch', description)
+  }
   // A pause also stops records, so the delay cannot start before its end.
   const seconds = Math.max(0, pausedUntil - now) + delay
-  const then = `A delay of ${formatDuration(delay)} follows.`
   return facts.isPosted
     ? report('waiting-for-record', `It waits for the attesters' record on L1. ${then}`, seconds)
     : report('waiting-for-batch', `It waits for a batch and its record on L1. ${then}`, seconds)
@@ -107,14 +103,14 @@ export async function getWithdrawalStatus(
 ): Promise<WithdrawalStatus> {
   const { l2Client, hash } = parameters
   const bridge = bridgeOf(client, l2Client.chain)
-  const [, delay, pauseEnd] = await bridge.read('state')
+  const condition = await readCondition(client, bridge.address)
   let number: bigint
   if (hash === undefined) number = validNumber(parameters.number)
   else {
     const receipt = await findReceipt(l2Client, hash)
     if (!receipt) {
       const description = 'The transaction is not in a rollup block yet.'
-      return { status: 'waiting-for-block', description, seconds: Number(delay) }
+      return { status: 'waiting-for-block', description, seconds: condition.delay }
     }
     if (receipt.status !== 'success') {
       const description = 'The transaction reverted and withdrew nothing. Send it again.'
@@ -129,28 +125,25 @@ export async function getWithdrawalStatus(
   if (!found && hash !== undefined) {
     // Behind a load balancer, this node can be a block behind the one that had the receipt.
     const description = "The node does not have the transaction's block yet."
-    return { status: 'waiting-for-block', description, seconds: Number(delay) }
+    return { status: 'waiting-for-block', description, seconds: condition.delay }
   }
   if (!found) {
     const message = `The rollup has no withdrawal ${number}. Check the number.`
     throw new AndeError('invalid-input', message)
   }
   const message = parseMessage(found.message)
-  const [now, hasEnded, hasMoved, isClaimed, record] = await Promise.all([
+  const [now, claimed, record] = await Promise.all([
     chainTime(client),
-    bridge.read('hasEnded'),
-    bridge.read('hasMoved'),
-    // A forged message can use up an honest message's number, but not its leaf.
-    bridge.read('claimedLeaf', messageLeaf(message)),
+    isClaimed(client, bridge.address, message),
     found.claim && readRecord(bridge, found.claim),
   ])
   return withdrawalStatusOf({
     message,
     isPosted: found.state !== 'sent',
     record,
-    isClaimed,
-    debt: isClaimed ? await debtAfter(client, bridge.address, message) : null,
-    bridge: { now, delay: Number(delay), pausedUntil: Number(pauseEnd), hasEnded, hasMoved },
+    isClaimed: claimed,
+    debt: claimed ? await debtAfter(client, bridge.address, message) : null,
+    bridge: { ...condition, now },
   })
 }
 
@@ -173,21 +166,10 @@ async function debtAfter(
   bridge: Address,
   message: Message,
 ): Promise<Debt | null> {
-  if (message.amount) return readDebt(client, bridge, message.to)
+  if (message.amount) return readDebt(client, bridge, { contract: bridge, to: message.to })
   const to = tokenRecipient(message.payload)
   // Any contract can be the recipient of a payload that looks like a token transfer.
-  return to && unlessReverted(readDebt(client, message.to, to))
-}
-
-/** Reads the debt of the bridge or a token bridge, which share this interface. */
-export async function readDebt(
-  client: L1Client,
-  contract: Address,
-  to: Address,
-): Promise<Debt | null> {
-  const { read } = contractAt(client, tokenBridgeAbi, contract)
-  const owed = await read('owed', to)
-  return owed ? { contract, to, owed, collectable: await read('collectable', to) } : null
+  return to && unlessReverted(readDebt(client, bridge, { contract: message.to, to }))
 }
 
 export type WaitForWithdrawalParameters = GetWithdrawalStatusParameters &
@@ -204,8 +186,8 @@ export function waitForWithdrawal(
 export type ClaimWithdrawalParameters = AccountParameter & GetWithdrawalStatusParameters
 
 /**
- * Claims a withdrawal or message on L1, or collects the part that the daily limit withheld. Anyone
- * may do so, and the funds go to the withdrawal's recipient.
+ * Claims a withdrawal or message on L1, also during a strike. Anyone may do so, and the funds go to
+ * the withdrawal's recipient. On a bridge with a daily limit, it also collects a withheld part.
  */
 export function claimWithdrawal(
   client: SendingClient,
@@ -218,10 +200,7 @@ export function claimWithdrawal(
       const { message, batchIndex, proof } = found
       return sender.send(bridgeOf(client, chain).encode('claim', message, batchIndex, proof))
     }
-    if (found.status === 'ready-to-collect') {
-      const { contract, to } = found.debt
-      return sender.send(contractAt(client, tokenBridgeAbi, contract).encode('collect', to))
-    }
+    if (found.status === 'ready-to-collect') return sender.send(collectCall(client, found.debt))
     throw new AndeError(
       'not-possible',
       `The withdrawal cannot be claimed now. ${found.description}`,

@@ -1,22 +1,24 @@
-import { isAddressEqual, parseEventLogs, type Address, type Hash } from 'viem'
+import { isAddressEqual, parseEventLogs, type Address, type Hash, type Hex } from 'viem'
 import { gateAddress, type L1Client, type L2Client } from '../chain.js'
+import { readCondition } from '../compat/bridge.js'
 import { AndeError } from '../errors.js'
 import { withFeeMargin } from '../forced.js'
 import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
 import { contractAt } from '../utils/contract.js'
-import { withSender } from '../utils/sender.js'
+import { requireEther, withSender } from '../utils/sender.js'
 import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
 import { formatDuration } from '../utils/text.js'
 import { validAddress, validAmount } from '../utils/validate.js'
 import { checkAcceptsEther, checkDeposit, checkRecipient, checkRoute } from './checks.js'
-import { checkTokenRecipient, ENDED, type ForceParameter } from './checks.js'
+import { checkEtherCap, checkTokenCap, checkTokenRecipient, ENDED } from './checks.js'
+import type { ForceParameter, ProposalParameter } from './checks.js'
 import { numberIn, parseMessage, validNumber } from './message.js'
 import type { Message, MessageId, RpcMessage } from './message.js'
 import { bridgeOf, getBridgeState } from './state.js'
-import { usablePair } from './tokens.js'
+import { getTokenCap, usablePair } from './tokens.js'
 
 export type TransferParameters = AccountParameter &
   ForceParameter & {
@@ -28,7 +30,9 @@ export type TransferParameters = AccountParameter &
     token?: Address
   }
 
-export type DepositParameters = TransferParameters & ApprovalParameter & { l2Client: L2Client }
+export type DepositParameters = TransferParameters &
+  ApprovalParameter &
+  ProposalParameter & { l2Client: L2Client }
 
 /** Sends ether or tokens from L1 to the rollup. The forced queue's fee is added to the value. */
 export function deposit(client: SendingClient, parameters: DepositParameters): Promise<Hash> {
@@ -40,17 +44,21 @@ export function deposit(client: SendingClient, parameters: DepositParameters): P
     const bridge = bridgeOf(client, targetChain)
     await checkRoute(client, l2Client, bridge.address, force)
     const state = await getBridgeState(client, { targetChain })
-    checkDeposit(state, force)
+    checkDeposit(state, parameters)
     if (!force) await checkRecipient(client, l2Client, to)
 
     if (token === undefined) {
       // A small value is enough for the check, and the gate can always afford it.
       if (!force) await checkAcceptsEther(l2Client, { from: gateAddress, to, value: 1n })
-      return sender.send({ ...bridge.encode('deposit', to), value: amount + state.fee })
+      const value = amount + state.fee
+      await requireEther(client, sender.address, value)
+      checkEtherCap(state, amount)
+      return sender.send({ ...bridge.encode('deposit', to), value })
     }
     const { l1Token, tokenBridge, l2Token } = await usablePair(client, { l2Client, token })
     if (!force)
       checkTokenRecipient(to, [l1Token, tokenBridge, l2Token, bridge.address, gateAddress])
+    checkTokenCap(await getTokenCap(client, { targetChain, token }), amount)
     await sender.approve(l1Token, tokenBridge, amount)
     const call = contractAt(client, tokenBridgeAbi, tokenBridge).encode('deposit', to, amount)
     return sender.send({ ...call, value: withFeeMargin(await bridge.read('fee')) })
@@ -64,6 +72,7 @@ export type DepositStatus =
   | Status<'waiting-for-l1' | 'reverted'>
   | Status<'waiting-for-finality' | 'waiting-for-block' | 'bridge-ended', { number: bigint }>
   | Status<'delivered' | 'rejected', Arrived>
+  | Status<'returned', Arrived & { withdrawal: bigint }>
 
 export type GetDepositStatusParameters = MessageId & { l2Client: L2Client }
 
@@ -92,7 +101,7 @@ export async function getDepositStatus(
     l1Block = receipt.blockNumber
   }
 
-  if (await bridge.read('hasEnded')) {
+  if ((await readCondition(client, bridge.address)).hasEnded) {
     return { status: 'bridge-ended', description: ENDED, seconds: null, number }
   }
   type Response = {
@@ -100,6 +109,7 @@ export async function getDepositStatus(
     blockNumber: number | null
     txHash: Hash
     delivered: boolean
+    returnedAs?: Hex
   }
   const found = await requestNode<Response | null>(l2Client, 'ande_getDeposit', `${number}`)
   if (!found) {
@@ -118,6 +128,13 @@ export async function getDepositStatus(
     message: parseMessage(found.message),
     blockNumber: BigInt(found.blockNumber),
     transactionHash: found.txHash,
+  }
+  if (found.returnedAs) {
+    const withdrawal = BigInt(found.returnedAs)
+    const description =
+      `The recipient rejected it, so it returns to its sender as withdrawal ${withdrawal}, ` +
+      'which needs a claim on L1.'
+    return { status: 'returned', description, ...arrived, withdrawal }
   }
   return found.delivered
     ? { status: 'delivered', description: `It arrived in block ${found.blockNumber}.`, ...arrived }

@@ -6,7 +6,8 @@ import { gateAbi } from '../generated/abis.js'
 import { contractAt } from '../utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
 import { invalid, validAddress } from '../utils/validate.js'
-import { checkDeposit, checkRoute, checkWithdrawal, unsafe, type ForceParameter } from './checks.js'
+import { checkDeposit, checkRoute, checkWithdrawal, unsafe } from './checks.js'
+import type { ForceParameter, ProposalParameter } from './checks.js'
 import { interoperableAddress } from './message.js'
 import { bridgeOf, getBridgeState } from './state.js'
 import { WITHDRAWAL_GAS } from './withdraw.js'
@@ -34,7 +35,8 @@ async function checkMessage(there: Client, { to, payload, force }: MessageParame
   }
 }
 
-export type SendMessageToL2Parameters = MessageParameters & { l2Client: L2Client }
+export type SendMessageToL2Parameters = MessageParameters &
+  ProposalParameter & { l2Client: L2Client }
 
 /** Sends data to a contract on the rollup. Track the message like a deposit. */
 export function sendMessageToL2(
@@ -48,7 +50,7 @@ export function sendMessageToL2(
     const bridge = bridgeOf(client, targetChain)
     await checkRoute(client, l2Client, bridge.address, force)
     const state = await getBridgeState(client, { targetChain })
-    checkDeposit(state, force)
+    checkDeposit(state, parameters)
     const call = bridge.encode('sendMessage', interoperableAddress(targetChain.id, to), payload, [])
     return sender.send({ ...call, value: withFeeMargin(state.fee) })
   })

@@ -1,9 +1,16 @@
 import { parseAbi, zeroAddress, type Address } from 'viem'
 import { getBalance } from 'viem/actions'
 import type { AndeChain, L1Client } from '../chain.js'
+import { readCapabilities, readCondition, readLimits, secondsToEnd } from '../compat/bridge.js'
+import type { BridgeCapabilities, Notice } from '../compat/bridge.js'
 import { attestersAbi, bridgeAbi, consensusAbi } from '../generated/abis.js'
 import { chainTime, contractAt, l1Contract, unlessReverted } from '../utils/contract.js'
 import type { Contract } from '../utils/contract.js'
+import { DAY } from '../utils/text.js'
+import { readProposal, type Proposal } from './proposal.js'
+
+/** Records are overdue once they have stopped for longer than any repair takes. */
+const OVERDUE_AFTER = 21 * DAY
 
 export type TargetChainParameter = {
   /** The rollup whose L1 contracts the action uses. */
@@ -14,12 +21,10 @@ export function bridgeOf(client: L1Client, chain: AndeChain): Contract<typeof br
   return l1Contract(client, bridgeAbi, chain, 'bridge')
 }
 
-/** A contract that the owner has announced, and the Unix time from which it takes effect. */
-export type Notice = { address: Address; effectiveAt: number }
-
 /** Amounts are in wei, and times in Unix seconds. */
 export type BridgeState = {
   address: Address
+  capabilities: BridgeCapabilities
   /** The timestamp of the latest L1 block. */
   now: number
   /** Seconds between the record of a withdrawal and its claim. */
@@ -30,12 +35,21 @@ export type BridgeState = {
   cap: bigint | null
   /** The forced queue's fee for a deposit or message. */
   fee: bigint
-  /** The ether that the daily limit still allows today. */
-  leftToday: bigint
-  pausedUntil: number | null
+  /** The time of the guardian's strike, which stops deposits and records until it is lifted. */
+  struckAt: number | null
+  /** The owner's open proposal. */
+  proposal: Proposal | null
+  /** The rollup block whose balances an exit pays; `null` while no record is ready. */
+  exitBlock: bigint | null
+  /** The time since which records have stopped, if that is more than 21 days ago. */
+  recordsOverdueSince: number | null
   /** The time from which anyone can end the bridge. Each new record postpones it. */
   endsAt: number | null
   hasEnded: boolean
+  /** The ether that can still leave today. Without a daily limit, it equals `balance`. */
+  leftToday: bigint
+  /** This field and the next three are set only on a bridge without an admin. */
+  pausedUntil: number | null
   successor: Notice | null
   hasMoved: boolean
   nextVerifier: Notice | null
@@ -46,50 +60,57 @@ export async function getBridgeState(
   { targetChain }: TargetChainParameter,
 ): Promise<BridgeState> {
   const { address, read } = bridgeOf(client, targetChain)
-  const [now, [, delay, pauseEnd], balance, cap, fee, leftToday] = await Promise.all([
+  const capabilities = await readCapabilities(client, address)
+  const { hasAdmin, hasExit } = capabilities
+  const [now, condition, limits, balance, fee] = await Promise.all([
     chainTime(client),
-    read('state'),
+    readCondition(client, address),
+    readLimits(client, address),
     getBalance(client, { address }),
-    unlessReverted(read('cap')),
     read('fee'),
-    read('leftToday'),
   ])
-  const [endsAt, hasEnded, successor, movesAt, hasMoved, verifier] = await Promise.all([
-    read('endsAt'),
-    read('hasEnded'),
-    read('successor'),
-    read('movesAt'),
-    read('hasMoved'),
-    read('pendingVerifier'),
+  // The whole `consensusAbi` would be a large part of an application's bundle.
+  const launchAbi = parseAbi(['function launched() view returns (bool)'])
+  const [isLaunched, cap, proposal, due, exitState] = await Promise.all([
+    contractAt(client, launchAbi, condition.consensus).read('launched'),
+    unlessReverted(read('cap')),
+    hasAdmin ? readProposal(client, address) : null,
+    hasExit ? read('endsAt') : 0n,
+    hasExit ? read('exitState') : null,
   ])
-  const notice = (address: Address, time: bigint) =>
-    address === zeroAddress ? null : { address, effectiveAt: Number(time) }
+  const { delay, struckAt, pausedUntil, hasEnded, hasMoved } = condition
+  const endsAt = Number(due) || null
+  const since = endsAt && endsAt - secondsToEnd(capabilities)
   return {
     address,
+    capabilities,
     now,
-    delay: Number(delay),
+    delay,
     balance,
-    cap,
+    cap: isLaunched ? cap : null,
     fee,
-    leftToday,
-    pausedUntil: pauseEnd > now ? Number(pauseEnd) : null,
-    endsAt: Number(endsAt) || null,
+    struckAt: struckAt || null,
+    proposal,
+    exitBlock: exitState?.[0] || null,
+    recordsOverdueSince: since !== null && now > since + OVERDUE_AFTER ? since : null,
+    endsAt,
     hasEnded,
-    successor: notice(successor, movesAt),
+    ...limits,
+    leftToday: limits.leftToday ?? balance,
+    pausedUntil: pausedUntil > now ? pausedUntil : null,
     hasMoved,
-    nextVerifier: notice(...verifier),
   }
 }
 
-/** The parties that the bridge trusts, with the delay and the limits that restrain them. */
+/** The parties that the bridge trusts, with the delay that restrains them. */
 export type BridgeTrust = BridgeState & {
-  /** The contract that must accept each root. */
-  verifier: Address
+  /** The contract that must accept each root; `null` if the bridge needs none. */
+  verifier: Address | null
   /** Is `null` if the verifier is not an attester committee. Endpoints are untrusted text. */
   attesters: { threshold: number; members: { address: Address; endpoint: string }[] } | null
-  /** Can pause the bridge, and strike a record during the delay. */
+  /** Can strike a record during the delay. */
   guardian: Address | null
-  /** Can announce another verifier or a successor. */
+  /** Appoints the guardian, sets the caps and makes proposals. */
   owner: Address | null
   /** The delay in seconds, if the owner is a timelock. */
   ownerDelay: number | null
@@ -100,15 +121,16 @@ export async function getBridgeTrust(
   { targetChain }: TargetChainParameter,
 ): Promise<BridgeTrust> {
   const consensus = l1Contract(client, consensusAbi, targetChain, 'consensus')
-  const [state, verifier, guardian, owner] = await Promise.all([
+  const [state, guardian, owner] = await Promise.all([
     getBridgeState(client, { targetChain }),
-    bridgeOf(client, targetChain).read('verifier'),
     consensus.read('guardian'),
     consensus.read('owner'),
   ])
+  const { hasVerifier } = state.capabilities
+  const verifier = hasVerifier ? await bridgeOf(client, targetChain).read('verifier') : null
   const timelockAbi = parseAbi(['function getMinDelay() view returns (uint256)'])
   const [committee, ownerDelay] = await Promise.all([
-    unlessReverted(contractAt(client, attestersAbi, verifier).read('committee')),
+    verifier && unlessReverted(contractAt(client, attestersAbi, verifier).read('committee')),
     unlessReverted(contractAt(client, timelockAbi, owner).read('getMinDelay')),
   ])
   return {

@@ -1,8 +1,9 @@
 import { decodeAbiParameters, erc20Abi, hexToString, isAddressEqual, size } from 'viem'
-import { toFunctionSelector, zeroAddress } from 'viem'
+import { maxUint256, toFunctionSelector, zeroAddress } from 'viem'
 import type { Address, Client, Hash, Hex } from 'viem'
 import { getCode } from 'viem/actions'
 import type { AndeChain, L1Client, L2Client } from '../chain.js'
+import { readCapabilities } from '../compat/bridge.js'
 import { AndeError, explainError } from '../errors.js'
 import { tokenFactoryAbi } from '../generated/abis.js'
 import { contractAt, ethCall, unlessReverted } from '../utils/contract.js'
@@ -63,6 +64,7 @@ function decodeText(data: Hex | null): string {
 
 async function findFactory(client: L1Client, chain: AndeChain) {
   const bridge = bridgeOf(client, chain)
+  if (!(await readCapabilities(client, bridge.address)).hasTokenFactory) return null
   const factory = contractAt(client, tokenFactoryAbi, await bridge.read('tokenFactory'))
   // The bridge names its factory before that is deployed.
   const owner = await unlessReverted(factory.read('bridge'))
@@ -131,6 +133,35 @@ export async function usablePair(
   throw new AndeError('not-possible', `${parameters.token} ${remedy}`)
 }
 
+/** Amounts are in the token's smallest unit. */
+export type TokenCap = {
+  /** The balance above which deposits are rejected; `null` if the token has no cap. */
+  cap: bigint | null
+  /** The tokens that the pair holds on L1. */
+  balance: bigint
+}
+
+export type GetTokenCapParameters = TargetChainParameter & {
+  /** The token's address on L1. */
+  token: Address
+}
+
+/** Returns a token's deposit cap. On a bridge that caps tokens, it is 0 until the owner raises it. */
+export async function getTokenCap(
+  client: L1Client,
+  parameters: GetTokenCapParameters,
+): Promise<TokenCap> {
+  const token = validAddress('token', parameters.token)
+  const bridge = bridgeOf(client, parameters.targetChain)
+  const pair = await addressesOf(await factoryOf(client, parameters.targetChain), token)
+  const { hasAdmin } = await readCapabilities(client, bridge.address)
+  const [cap, balance] = await Promise.all([
+    hasAdmin ? bridge.read('tokenCap', token) : maxUint256,
+    pair ? contractAt(client, erc20Abi, token).read('balanceOf', pair.tokenBridge) : 0n,
+  ])
+  return { cap: cap === maxUint256 ? null : cap, balance }
+}
+
 async function pairsAt(factory: Factory, start: number, end: number): Promise<PairAddresses[]> {
   const pairs = []
   for (let index = start; index < end; index++) {
@@ -187,7 +218,8 @@ export function createTokenPair(
 ): Promise<Hash> {
   const { targetChain, token } = parameters
   return withSender(client, targetChain.sourceId, parameters, async (sender) => {
-    if ((await getTokenMetadata(client, { token })).decimals === null) {
+    const erc20 = contractAt(client, erc20Abi, validAddress('token', token))
+    if ((await unlessReverted(erc20.read('totalSupply'))) === null) {
       throw new AndeError('invalid-input', `${token} is not an ERC-20 token on L1. Check it.`)
     }
     return sender.send((await factoryOf(client, targetChain)).encode('createPair', token))

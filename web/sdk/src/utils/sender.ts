@@ -82,14 +82,7 @@ function senderOf(
   const address = validAddress('account', account.address)
 
   async function send(call: Call): Promise<Hash> {
-    const balance = call.value ? await getBalance(client, { address }) : 0n
-    if (call.value && balance < call.value) {
-      throw new AndeError(
-        'insufficient-funds',
-        `${address} has ${formatEther(balance)} ETH, but needs ${formatEther(call.value)} ETH ` +
-          'plus gas. Use a lower amount, or add ether to the account.',
-      )
-    }
+    if (call.value) await requireEther(client, address, call.value)
     await ethCall(client, { ...call, from: address })
     const gas = call.gas ?? (await estimateGas(client, { ...call, account: address })) + GAS_MARGIN
     const fees = { maxFeePerGas, maxPriorityFeePerGas }
@@ -117,6 +110,16 @@ function senderOf(
   }
 
   return { address, send, confirm, approve }
+}
+
+export async function requireEther(client: Client, address: Address, value: bigint): Promise<void> {
+  const balance = await getBalance(client, { address })
+  if (balance >= value) return
+  throw new AndeError(
+    'insufficient-funds',
+    `${address} has ${formatEther(balance)} ETH, but needs ${formatEther(value)} ETH ` +
+      'plus gas. Use a lower amount, or add ether to the account.',
+  )
 }
 
 export function requireTokens(owner: Address, balance: bigint, amount: bigint): void {

@@ -1,3 +1,6 @@
+/** The seconds of a day. */
+export const DAY = 86_400
+
 /** The last second that a `Date` can represent. */
 const MAX_TIME = 8.64e12
 
@@ -10,7 +13,7 @@ export function formatDate(time: bigint | number): string {
 /** Formats a duration in its largest unit of which it has at least two, rounded up. */
 export function formatDuration(seconds: number): string {
   const units = [
-    [86_400, 'days'],
+    [DAY, 'days'],
     [3_600, 'hours'],
     [60, 'minutes'],
   ] as const

@@ -5,6 +5,7 @@ import { usePortal } from '../../portal.ts'
 import { Empty, Card } from '../../ui/layout.tsx'
 import { L1Prompt } from '../../wallet/prompts.tsx'
 import { BridgeNotices } from './BridgeNotices.tsx'
+import { ExitRecipient } from './ExitRecipient.tsx'
 import { useSentTransfers } from './history.ts'
 import { useTokens } from './tokens.ts'
 import { TransferForm } from './TransferForm.tsx'
@@ -19,6 +20,9 @@ export function Bridge(): JSX.Element {
     <>
       <L1Prompt />
       {bridge.data && <BridgeNotices bridge={bridge.data} />}
+      {account && bridge.data?.capabilities.hasAdmin && !bridge.data.hasEnded && (
+        <ExitRecipient key={account} account={account} />
+      )}
       <div class="columns with-form">
         <TransferForm bridge={bridge.data} tokens={tokens} onSent={sent.add} />
         <Card title="Your transfers">

@@ -1,33 +1,78 @@
-import type { BridgeState } from '@ande/sdk'
+import type { BridgeState, Proposal } from '@ande/sdk'
 import type { JSX } from 'preact'
-import { date } from '../../format.ts'
+import { count, date } from '../../format.ts'
 import { Notice } from '../../ui/Notice.tsx'
 
-/** The bridge's end is worth a warning when it is less than this many seconds away. */
-const END_WARNING = 14 * 86_400
+function describeProposal(proposal: Proposal, now: number): string {
+  const { validatorsApproved, attestersApproved, earliestAt, dueAt } = proposal
+  const approvers = [validatorsApproved && 'validators', attestersApproved && 'attesters']
+    .filter(Boolean)
+    .join(' and the ')
+  const votes = approvers
+    ? `The ${approvers} have approved it.`
+    : 'Neither the validators nor the attesters have approved it yet.'
+  const from = (time: number) => (time > now ? `from ${date(time)}` : 'at any moment')
+  const due = dueAt === null ? [] : [`Unless it is vetoed, it can take effect ${from(dueAt)}.`]
+  const sooner =
+    dueAt === null || dueAt > Math.max(earliestAt, now)
+      ? [`With the approval of both, it can take effect ${from(earliestAt)}.`]
+      : []
+  return [votes, ...due, ...sooner].join(' ')
+}
+
+function describeExit({ exitBlock }: BridgeState): string {
+  return exitBlock === null
+    ? 'returns the deposits, and no transaction on the rollup counts'
+    : `pays the balances of block ${count(exitBlock)}, and later transactions do not count`
+}
 
 /** Warns of everything that stops the bridge or changes its rules. */
 export function BridgeNotices({ bridge }: { bridge: BridgeState }): JSX.Element {
-  const { pausedUntil, successor, nextVerifier, endsAt } = bridge
+  const { struckAt, proposal, recordsOverdueSince, endsAt } = bridge
+  const { pausedUntil, successor, nextVerifier } = bridge
+  const proposed = proposal && (
+    <Notice tone="warning" title="The owner has proposed a change to the bridge">
+      Proposal {`${proposal.id}`} of {date(proposal.proposedAt)} can change who controls the funds.{' '}
+      {describeProposal(proposal, bridge.now)} It lapses on {date(proposal.lapsesAt)}. Take your
+      funds out unless you trust it.
+    </Notice>
+  )
   if (bridge.hasEnded) {
     return (
-      <Notice tone="error" title="The bridge has ended">
-        It takes no more transfers. Recover your funds with the command{' '}
-        <code>ande bridge exit</code>.
-      </Notice>
+      <>
+        <Notice tone="error" title="The bridge has ended">
+          It takes no more transfers. It {describeExit(bridge)}. Recover your funds with the command{' '}
+          <code>ande bridge exit</code>.
+        </Notice>
+        {proposed}
+      </>
     )
   }
   return (
     <>
-      {pausedUntil !== null && (
-        <Notice tone="warning" title="The bridge is paused">
-          The guardian has stopped deposits and claims until {date(pausedUntil)}.
+      {struckAt !== null && (
+        <Notice tone="warning" title="The guardian has stopped the bridge">
+          Since its strike on {date(struckAt)}, the bridge rejects deposits, and new withdrawals
+          wait until the guardian lifts the strike. You can still claim withdrawals that are ready.
         </Notice>
       )}
+      {recordsOverdueSince !== null && endsAt !== null && (
+        <Notice tone="warning" title="Withdrawals are not being attested">
+          Nothing that happened on the rollup since {date(recordsOverdueSince)} can be claimed on
+          L1, so nodes accept only forced transactions. Anyone can end the bridge from{' '}
+          {date(endsAt)}. It then {describeExit(bridge)}. Do not deposit.
+        </Notice>
+      )}
+      {proposed}
       {bridge.cap === null && (
         <Notice tone="warning" title="The chain is not running">
           It is halted or has not launched, so the bridge rejects deposits. You can still claim
           withdrawals that are attested.
+        </Notice>
+      )}
+      {pausedUntil !== null && (
+        <Notice tone="warning" title="The bridge is paused">
+          The guardian has stopped deposits and claims until {date(pausedUntil)}.
         </Notice>
       )}
       {successor && (
@@ -40,12 +85,6 @@ export function BridgeNotices({ bridge }: { bridge: BridgeState }): JSX.Element 
         <Notice tone="warning" title="The owner has announced other attesters">
           The contract <code>{nextVerifier.address}</code> approves withdrawals from{' '}
           {date(nextVerifier.effectiveAt)}. Withdraw well before then unless you trust it.
-        </Notice>
-      )}
-      {endsAt !== null && endsAt < bridge.now + END_WARNING && (
-        <Notice tone="warning" title="Withdrawals are not being attested">
-          Anyone can end the bridge from {date(endsAt)}, which undoes the rollup's recent
-          transactions. Do not deposit.
         </Notice>
       )}
     </>

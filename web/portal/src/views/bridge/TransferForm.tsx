@@ -1,14 +1,14 @@
-import { type BridgeState, deposit, withdraw } from '@ande/sdk'
+import { type BridgeState, type TokenCap, deposit, getTokenCap, withdraw } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Address } from 'viem'
 import { balanceOf, requireBalance } from '../../balance.ts'
-import { ETHER, amount, duration, parseAddress, parseAmount } from '../../format.ts'
+import { ETHER, type Unit, amount, duration, parseAddress, parseAmount } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
-import { AmountField, Choice, Form, HexField } from '../../ui/controls.tsx'
+import { AmountField, Checkbox, Choice, Form, HexField } from '../../ui/controls.tsx'
 import { Icon } from '../../ui/Icon.tsx'
 import { Fact, Facts } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
@@ -20,12 +20,27 @@ import type { Tokens } from './tokens.ts'
 
 const DIRECTIONS: Record<Direction, string> = { deposit: 'Deposit', withdrawal: 'Withdraw' }
 
-type TermsProps = { bridge?: BridgeState; isDeposit: boolean; isEther: boolean }
+/** Describes how much more of an asset the bridge takes. */
+function describeCapacity({ cap, balance }: TokenCap, unit: Unit): string {
+  return cap === null ? 'Any amount' : amount(cap > balance ? cap - balance : 0n, unit)
+}
 
-function Terms({ bridge, isDeposit, isEther }: TermsProps): JSX.Element {
+type TermsProps = { bridge?: BridgeState; isDeposit: boolean; token?: Address; unit?: Unit }
+
+function Terms({ bridge, isDeposit, token, unit }: TermsProps): JSX.Element {
+  const { l1, chain } = usePortal()
+  const tokenCap = useL1Poll(
+    async () => token && getTokenCap(l1, { targetChain: chain, token }),
+    [token],
+  )
+  // Unlike a token's cap, that of the bridge is null while it takes nothing.
+  const capacity = bridge?.cap === null ? { cap: 0n, balance: 0n } : token ? tokenCap.data : bridge
   return isDeposit ? (
     <Facts>
       <Fact name="Bridge fee">{bridge ? `${amount(bridge.fee, ETHER)} plus gas` : '–'}</Fact>
+      <Fact name="Left under the cap">
+        {capacity && unit ? describeCapacity(capacity, unit) : '–'}
+      </Fact>
       <Fact name="Arrives">When its L1 block is final</Fact>
       <Fact name="Withdrawal delay">{bridge ? duration(bridge.delay) : '–'}</Fact>
     </Facts>
@@ -33,8 +48,8 @@ function Terms({ bridge, isDeposit, isEther }: TermsProps): JSX.Element {
     <Facts>
       <Fact name="Cost">Gas now, and L1 gas to claim</Fact>
       <Fact name="Wait">{bridge ? `A batch, then ${duration(bridge.delay)}` : '–'}</Fact>
-      {isEther && (
-        <Fact name="Limit left today">{bridge ? amount(bridge.leftToday, ETHER) : '–'}</Fact>
+      {!token && bridge && !bridge.capabilities.hasAdmin && (
+        <Fact name="Limit left today">{amount(bridge.leftToday, ETHER)}</Fact>
       )}
     </Facts>
   )
@@ -51,8 +66,10 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
   const [text, setText] = useState('')
   const [recipient, setRecipient] = useState('')
   const [adding, setAdding] = useState(false)
+  const [acceptProposal, setAcceptProposal] = useState<bigint>()
 
   const isDeposit = direction === 'deposit'
+  const proposalId = bridge?.proposal?.id
   const token = tokens.data?.find(({ l1Token }) => l1Token === selected)
   const [source, target] = isDeposit ? [l1, l2] : [l2, l1]
   const held = isDeposit ? token?.l1Token : token?.l2Token
@@ -73,7 +90,7 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
       requireBalance(await balanceOf(source, from, held), value, unit, source.chain.name)
       const transfer = { amount: value, to: named ?? from, token: selected }
       const hash = isDeposit
-        ? await deposit(signers.l1, { ...transfer, l2Client: l2 })
+        ? await deposit(signers.l1, { ...transfer, l2Client: l2, acceptProposal })
         : await withdraw(signers.l2, { ...transfer, l1Client: l1 })
       onSent({
         ...transfer,
@@ -133,7 +150,14 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
             onChange={setRecipient}
           />
         </details>
-        <Terms bridge={bridge} isDeposit={isDeposit} isEther={!selected} />
+        <Terms bridge={bridge} isDeposit={isDeposit} token={selected} unit={unit} />
+        {isDeposit && proposalId !== undefined && (
+          <Checkbox
+            label={`I trust the owner's proposal ${proposalId}`}
+            value={acceptProposal === proposalId}
+            onChange={(isTrusted) => setAcceptProposal(isTrusted ? proposalId : undefined)}
+          />
+        )}
         <Submit busy={action.busy}>{DIRECTIONS[direction]}</Submit>
         <Outcome state={action.state} />
         <small>

@@ -58,7 +58,8 @@ function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
   const { status, journey } = progress.data ?? {}
   const isDeposit = entry.direction === 'deposit'
   const unit = entry.token ? (token ?? { symbol: 'token units', decimals: 0 }) : ETHER
-  const title = `${isDeposit ? 'Deposit' : 'Withdrawal'} of ${amount(BigInt(entry.amount), unit)}`
+  const kind = isDeposit ? 'Deposit' : entry.isReturn ? 'Returned deposit' : 'Withdrawal'
+  const title = `${kind} of ${amount(BigInt(entry.amount), unit)}`
 
   const complete = () =>
     action.run(async (report) => {

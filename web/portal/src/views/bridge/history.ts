@@ -1,6 +1,6 @@
-import { type Page, type Transfer, getDeposits, getWithdrawals } from '@ande/sdk'
+import { type Page, type Transfer, gateAddress, getDeposits, getWithdrawals } from '@ande/sdk'
 import { useMemo } from 'preact/hooks'
-import { type Address, type Client, type Hash, isAddress, isHash } from 'viem'
+import { type Address, type Client, type Hash, isAddress, isAddressEqual, isHash } from 'viem'
 import { getBlock } from 'viem/actions'
 import { type Remembered, useRemembered } from '../../hooks/remembered.ts'
 import { type Search, useSearch } from '../../hooks/search.ts'
@@ -21,6 +21,8 @@ export type Entry = {
   time?: number
   /** Is absent until the logs show the transfer. */
   number?: bigint
+  /** Whether this withdrawal is a deposit that the gate sent back. */
+  isReturn?: boolean
 }
 
 /** Each timestamp costs a request, and anyone can send an account many tiny deposits. */
@@ -45,7 +47,9 @@ function entriesOf(client: Client, direction: Direction) {
       if (block) times.set(blockNumber, Number(block.timestamp))
     }
     const time = times.get(blockNumber)
-    return { direction, hash, to, number, time, amount: `${amount}`, token: token ?? undefined }
+    const isReturn = direction === 'withdrawal' && isAddressEqual(transfer.from, gateAddress)
+    const asset = { amount: `${amount}`, token: token ?? undefined }
+    return { direction, hash, to, number, time, isReturn, ...asset }
   }
   return async ({ items, next }: Page<Transfer>) => ({
     items: await Promise.all(items.map(entry)),
