@@ -51,3 +51,16 @@ sol! {
         function isOperationPending(bytes32 id) returns (bool);
     }
 }
+
+sol! {
+    #[sol(rpc)]
+    interface UpgradeableBeacon {
+        function implementation() returns (address);
+        function owner() returns (address);
+    }
+
+    #[sol(rpc)]
+    interface Safe {
+        function getThreshold() returns (uint256);
+    }
+}

@@ -10,13 +10,19 @@ use alloy::{
     signers::local::PrivateKeySigner,
     sol_types::SolCall as _,
 };
-use ande_client::amount::wei;
-use ande_contracts::{AndeBridge::Committee, AndeConsensus, AndeSponsor::SponsorTerms};
-use eyre::{Result, ensure};
+use ande_client::{amount::wei, proposal::Part};
+use ande_contracts::{
+    AndeBridgeProxy::{BridgeTerms, Committee},
+    AndeConsensus,
+    AndeSponsor::SponsorTerms,
+};
+use eyre::{Context as _, Result, ensure};
+use serde_json::Value;
 use url::Url;
 
 use crate::{
     deployer::Deployer,
+    implementations,
     l1::L1,
     plan::{Contracts, DeployPlan},
     step::{self, Step},
@@ -26,6 +32,10 @@ use crate::{
 pub const STEPS: u64 = 4;
 /// Seconds between the record of a withdrawal and its claim.
 const WITHDRAWAL_DELAY: u64 = 20;
+/// The deposit cap, which no local user reaches.
+const CAP_ETHER: u64 = 1_000_000_000;
+/// The ether with which the bridge's implementations are deployed.
+const CODE_ETHER: u64 = 100;
 /// The ether in the pot of a new sponsor, which is also its daily limit.
 const POT_ETHER: u64 = 1;
 /// Ten times the fee of an empty forced queue.
@@ -38,7 +48,7 @@ pub struct Addresses {
     pub consensus: Address,
     /// The coordinator.
     pub coordinator: Address,
-    /// `AndeBridge`.
+    /// The proxy of `AndeBridge`.
     pub bridge: Address,
     /// `AndeRewards`.
     pub rewards: Address,
@@ -91,20 +101,38 @@ pub async fn deploy(
         plan.coordinator(at.coordinator, at.consensus),
         Step::call("bind the coordinator", at.consensus, bind),
     ]);
+    if bridge.is_some() && !l1.has_code(at.bridge).await? {
+        deploy_implementations(&l1).await?;
+    }
     steps.extend(bridge.into_iter().flat_map(|bridge| bridge_steps(bridge, &at, key.address())));
     deployer.resume(&steps).await?;
     existing(&l1.provider, key.address()).await
+}
+
+/// Deploys the bridge's implementations with a public key of their own. anvil funds that key,
+/// because a transfer would use one of the deployer's nonces.
+async fn deploy_implementations(l1: &L1) -> Result<()> {
+    let key = PrivateKeySigner::from_bytes(&keccak256("ANDE local implementations"))?;
+    let funds = (key.address(), wei(CODE_ETHER));
+    let funded = l1.provider.raw_request::<_, Value>("anvil_setBalance".into(), funds).await;
+    funded.wrap_err("the development bridge needs anvil as its L1")?;
+    implementations::deploy_missing(l1, &key, &Part::ALL).await
 }
 
 fn bridge_steps(bridge: Bridge, at: &Addresses, guardian: Address) -> Vec<Step> {
     let has_attesters = !bridge.attesters.is_empty();
     let threshold = U256::from(bridge.attesters.len() / 2 + 1);
     let (keys, endpoints) = bridge.attesters.into_iter().unzip();
-    let (committee, limits) =
-        (Committee { keys, endpoints, threshold }, (WITHDRAWAL_DELAY, wei(1)));
+    let terms = BridgeTerms {
+        consensus: at.consensus,
+        delay: WITHDRAWAL_DELAY,
+        cap: wei(CAP_ETHER),
+        capsTokens: false,
+        tokenFactory: at.token_factory,
+    };
     let set_guardian = AndeConsensus::setGuardianCall::new((guardian,)).abi_encode();
     let mut steps = vec![
-        step::bridge(at.bridge, at.consensus, limits, committee, at.token_factory),
+        step::bridge(at.bridge, terms, Committee { keys, endpoints, threshold }),
         step::rewards(at.rewards, at.consensus),
         Step::call("set the guardian", at.consensus, set_guardian),
     ];

@@ -18,6 +18,8 @@ use url::Url;
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// Gas limit of a transaction under Amsterdam, which has no cap on the gas for new state.
 const AMSTERDAM_GAS: u64 = 1 << 30;
+/// Code size of a key with an EIP-7702 delegation. A contract is longer.
+const DELEGATION_BYTES: usize = 23;
 
 /// Returns the highest gas limit of one transaction, apart from the block's gas limit.
 pub(crate) const fn max_transaction_gas(is_amsterdam: bool) -> u64 {
@@ -54,6 +56,11 @@ impl L1 {
 
     pub(crate) async fn has_code(&self, address: Address) -> Result<bool> {
         Ok(!self.client.code(address).await?.is_empty())
+    }
+
+    /// Returns whether an account is a contract, and not a key with or without a delegation.
+    pub(crate) async fn is_contract(&self, account: Address) -> Result<bool> {
+        Ok(self.client.code(account).await?.len() > DELEGATION_BYTES)
     }
 
     /// Requires the contract through which the production profile deploys its shared parts.

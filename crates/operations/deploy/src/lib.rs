@@ -8,7 +8,8 @@
 //! - [`running_chain`] adds contracts to a cluster that already runs.
 //! - [`development`] deploys the test contracts of devnets, and rejects any L1 that is not local.
 //!
-//! [`genesis`], [`gate`] and [`fees`] build a genesis, and [`nodes`] writes the nodes' files.
+//! [`genesis`], [`gate`] and [`fees`] build a genesis, [`nodes`] writes the nodes' files, and
+//! [`upgrade`] moves a bridge to this release's code.
 
 mod contracts;
 mod deployer;
@@ -17,6 +18,7 @@ pub mod fees;
 pub mod gate;
 pub mod genesis;
 mod history;
+mod implementations;
 mod l1;
 pub mod network;
 pub mod nodes;
@@ -24,6 +26,7 @@ mod plan;
 mod profile;
 pub mod running_chain;
 mod step;
+pub mod upgrade;
 mod write;
 
 pub use self::{

@@ -84,7 +84,7 @@ impl Profile {
     fn halt_timeout(self) -> Duration {
         match self {
             Self::Development => DAY,
-            Self::Production => 7 * DAY,
+            Self::Production => 5 * DAY,
         }
     }
 
@@ -120,7 +120,7 @@ mod tests {
         let error = check(Profile::Development, 10_800).unwrap_err().to_string();
         assert!(error.contains("needs 1day 6h") && error.contains("lower --in"), "{error}");
         check(Profile::Production, 10_800).unwrap();
-        assert!(check(Profile::Production, 7 * 8_640).is_err());
+        assert!(check(Profile::Production, 5 * 8_640).is_err());
     }
 
     #[test]

@@ -4,20 +4,31 @@ use alloy::{
     primitives::{Address, B256, Bytes, U256},
     sol_types::SolValue as _,
 };
+use ande_client::proposal::Part;
 use ande_contracts::{
-    AndeBridge::{self, Committee},
+    AndeBridgeProxy::{self, BridgeCode, BridgeTerms, Committee},
     AndeRewards, AndeSequencerCoordinator,
     AndeSponsor::{self, SponsorTerms},
     AndeSurplus, AndeTokenFactory, CREATE2_FACTORY,
 };
+
+use crate::implementations;
 
 /// A contract with the arguments of its constructor.
 #[derive(Clone, Debug)]
 pub(crate) struct Contract {
     /// The name in Solidity.
     pub(crate) name: &'static str,
+    /// The name for people, which tells a proxy from its implementation.
+    pub(crate) label: String,
     pub(crate) address: Address,
     pub(crate) arguments: Bytes,
+}
+
+impl Contract {
+    pub(crate) fn new(name: &'static str, address: Address, arguments: Vec<u8>) -> Self {
+        Self { name, label: name.to_owned(), address, arguments: arguments.into() }
+    }
 }
 
 /// One transaction. Its nonce is its position among all steps.
@@ -48,11 +59,8 @@ impl Step {
         code: &[u8],
         arguments: Vec<u8>,
     ) -> Self {
-        Self {
-            to: None,
-            contracts: vec![Contract { name, address, arguments: arguments.clone().into() }],
-            ..Self::call(&format!("deploy {name}"), address, [code, &arguments].concat())
-        }
+        let call = Self::call(&format!("deploy {name}"), address, [code, &arguments].concat());
+        Self { to: None, contracts: vec![Contract::new(name, address, arguments)], ..call }
     }
 
     pub(crate) fn call(title: &str, to: Address, input: Vec<u8>) -> Self {
@@ -76,7 +84,7 @@ impl Step {
     /// Names the first contract that the step's constructor creates.
     pub(crate) fn with_inner(mut self, name: &'static str, arguments: Vec<u8>) -> Self {
         let address = self.contracts[0].address.create(1);
-        self.contracts.push(Contract { name, address, arguments: arguments.into() });
+        self.contracts.push(Contract::new(name, address, arguments));
         self
     }
 }
@@ -86,20 +94,19 @@ pub(crate) fn coordinator(at: Address, consensus: Address) -> Step {
     Step::create("AndeSequencerCoordinator", at, code, consensus.abi_encode())
 }
 
-/// `delay` is the withdrawal delay in seconds, and `cap` the deposit cap in wei per staked token.
-pub(crate) fn bridge(
-    at: Address,
-    consensus: Address,
-    (delay, cap): (u64, U256),
-    committee: Committee,
-    token_factory: Address,
-) -> Step {
-    let arguments = (consensus, delay, cap, committee, token_factory).abi_encode_params();
-    Step::create("AndeBridge", at, &AndeBridge::BYTECODE, arguments)
+/// L1 must have the [`implementations`] before this step and the next.
+pub(crate) fn bridge(at: Address, terms: BridgeTerms, committee: Committee) -> Step {
+    let [bridge, attesters, exit] =
+        [Part::Bridge, Part::Attesters, Part::Exit].map(implementations::address);
+    let arguments = (BridgeCode { bridge, attesters, exit }, terms, committee).abi_encode_params();
+    let mut step = Step::create("AndeBridgeProxy", at, &AndeBridgeProxy::BYTECODE, arguments);
+    "AndeBridge (proxy)".clone_into(&mut step.contracts[0].label);
+    step
 }
 
 pub(crate) fn token_factory(at: Address, bridge: Address) -> Step {
-    Step::create("AndeTokenFactory", at, &AndeTokenFactory::BYTECODE, bridge.abi_encode())
+    let arguments = (bridge, implementations::address(Part::TokenBridge)).abi_encode_params();
+    Step::create("AndeTokenFactory", at, &AndeTokenFactory::BYTECODE, arguments)
 }
 
 pub(crate) fn rewards(at: Address, consensus: Address) -> Step {

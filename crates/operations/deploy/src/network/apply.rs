@@ -29,9 +29,9 @@ pub struct Applied {
     missing_predeploys: Vec<&'static str>,
     /// The number of transactions that this run sent.
     sent: usize,
-    /// The Solidity name and the address of each contract.
+    /// The name and the address of each contract.
     #[serde(skip)]
-    pub deployed: Vec<(&'static str, Address)>,
+    pub deployed: Vec<(String, Address)>,
     /// The number of validators whose registration launches the chain.
     #[serde(skip)]
     pub validators: usize,
@@ -67,7 +67,7 @@ impl Prepared {
             contracts: network.contracts,
             missing_predeploys: self.launch.genesis.missing.clone(),
             sent: count - before,
-            deployed: self.launch.contracts().map(|part| (part.name, part.address)).collect(),
+            deployed: self.launch.contracts().map(|it| (it.label.clone(), it.address)).collect(),
             validators: self.launch.spec.validators.owners.len(),
         })
     }
@@ -111,7 +111,7 @@ impl Prepared {
     /// Writes `network.json` once the deployment passes the checks of `verify`. An existing file
     /// stays, because the team may have scheduled forks or fees in it.
     async fn finish(&mut self) -> Result<NetworkFile> {
-        let Self { file, l1, launch, journal, done } = self;
+        let Self { file, l1, launch, journal, done, .. } = self;
         let (path, network) =
             (file.with_file_name(NetworkFile::NAME), launch.network_file(done[0].block)?);
         if path.exists() {

@@ -13,6 +13,8 @@ const COMPILER: &str = "v0.8.37+commit.f401782d";
 /// The version of `@openzeppelin/contracts` in `package.json`.
 const OPENZEPPELIN: &str = "5.7.0";
 const OPENZEPPELIN_PREFIX: &str = "@openzeppelin/contracts/";
+/// The source of the one contract that is deployed unchanged from that package.
+const BEACON: &str = "@openzeppelin/contracts/proxy/beacon/UpgradeableBeacon.sol";
 /// The path and the text of each file in `contracts/src`, which `build.rs` lists.
 const SOURCES: &[(&str, &str)] = include!(concat!(env!("OUT_DIR"), "/contract_sources.rs"));
 
@@ -30,9 +32,9 @@ pub(super) fn write(launch: &Launch, openzeppelin: &Path, dir: &Path) -> Result<
     let mut contracts = Vec::new();
     for contract in launch.contracts() {
         let (name, file) = (contract.name, format!("{}.input.json", contract.name));
-        let source = SOURCES.iter().find(|(path, _)| path.ends_with(&format!("/{name}.sol")));
-        let (path, _) =
-            source.wrap_err_with(|| format!("the binary lacks the source of {name}"))?;
+        let mut paths = SOURCES.iter().map(|(path, _)| *path).chain([BEACON]);
+        let path = paths.find(|path| path.ends_with(&format!("/{name}.sol")));
+        let path = path.wrap_err_with(|| format!("the binary lacks the source of {name}"))?;
         write_durably(&dir.join(&file), &standard_input(path, name, openzeppelin)?.to_string())?;
         contracts.push(json!({
             "contract": format!("{path}:{name}"),

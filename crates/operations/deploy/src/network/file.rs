@@ -53,7 +53,7 @@ tables! {
         owners: Vec<String>,
         min_stake: Option<Value>,
         max: Option<u64>,
-        slash_sink: Option<String>,
+        slash_sink: Option<Value>,
     }
     StakeToken {
         address: Option<String>,
@@ -68,7 +68,9 @@ tables! {
         threshold: Option<u64>,
         withdrawal_delay_seconds: Option<u64>,
         deposit_cap_ether: Option<Value>,
+        token_caps: Vec<TokenCap>,
     }
+    TokenCap { address: String, amount: Option<Value>, decimals: Option<u64>, }
     Attester { address: String, url: String, }
     Batches { data: Option<RawData>, interval_ms: Option<u64>, }
     Sponsor {

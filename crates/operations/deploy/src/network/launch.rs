@@ -17,6 +17,9 @@ use super::{
 };
 use crate::step::{Contract, Step};
 
+/// The name of the bridge's admin among the contracts of `network.json`.
+pub(super) const ADMIN_KEY: &str = "admin";
+
 /// A rehearsed deployment.
 #[derive(Debug)]
 pub(super) struct Launch {
@@ -55,7 +58,7 @@ impl Launch {
         let (spec, at) = (&self.spec, &self.at);
         let others = self.contracts().filter_map(|contract| {
             let name = match contract.name {
-                "AndeExit" => "exit",
+                "AndeAdmin" => ADMIN_KEY,
                 "AndeTokenFactory" => "token_factory",
                 "AndeSurplus" => "surplus",
                 "AndeSponsor" => "sponsor",
@@ -64,6 +67,7 @@ impl Launch {
             };
             Some((name.to_owned(), contract.address))
         });
+        let exit = spec.bridge.as_ref().map(|_| ("exit".to_owned(), at.exit));
         Ok(NetworkFile {
             format: NetworkFile::FORMAT,
             name: spec.name.clone(),
@@ -80,7 +84,7 @@ impl Launch {
                 attesters: spec.bridge.as_ref().map(|_| at.attesters),
                 rewards: Some(at.rewards),
                 forks: Some(at.forks),
-                others: others.collect(),
+                others: others.chain(exit).collect(),
             },
             settings: spec.settings.clone(),
             genesis: RawValue::from_string(self.genesis.text.clone())?,

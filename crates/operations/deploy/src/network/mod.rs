@@ -2,15 +2,18 @@
 //!
 //! | Module | Purpose |
 //! |---|---|
-//! | `file`, `source`, `validate`, `spec` | reading `network.toml`, and its checks |
-//! | `l1_checks` | the checks of the file that need L1 |
+//! | `file`, `source`, `validate`, `roles`, `spec` | reading `network.toml`, and its checks |
+//! | `bridge`, `sponsor` | the tables `[bridge]` and `[sponsor]` |
+//! | `l1_checks`, `safety` | the checks of the file that need L1, and those that only a public L1 enforces |
 //! | `genesis`, `predeploys`, `steps` | the genesis and the transactions that follow from the file |
-//! | `optional_steps` | the sponsor and the pool factory of a deployment that has begun |
+//! | `earlier_release` | rejecting a network that this release cannot have deployed |
 //! | `rehearsal`, `launch` | executing the transactions in a local EVM, for their gas and code |
 //! | `init`, `plan`, `trust`, `apply`, `verify`, `explorer` | the work of the `ande network` commands |
 //! | `import` | the state of an existing chain as the genesis state |
 
 mod apply;
+mod bridge;
+mod earlier_release;
 mod explorer;
 mod file;
 mod genesis;
@@ -18,10 +21,11 @@ pub mod import;
 mod init;
 mod l1_checks;
 mod launch;
-mod optional_steps;
 mod plan;
 mod predeploys;
 mod rehearsal;
+mod roles;
+mod safety;
 mod source;
 pub(crate) mod spec;
 mod sponsor;

@@ -7,13 +7,14 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
+use ande_client::text::note;
 use ande_l1::spare_gas;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 use url::Url;
 
 use super::{
-    genesis::predeploys_in, l1_checks, launch::Launch, optional_steps, predeploys, trust, validate,
+    earlier_release, genesis::predeploys_in, l1_checks, launch::Launch, predeploys, trust, validate,
 };
 use crate::{
     genesis::GENESIS_FILE,
@@ -34,6 +35,7 @@ pub struct Prepared {
     pub(super) journal: Journal,
     /// The transactions of the steps that are done.
     pub(super) done: Vec<Included>,
+    warnings: Vec<String>,
 }
 
 impl Prepared {
@@ -42,11 +44,14 @@ impl Prepared {
     /// # Errors
     /// Lists the wrong values of the file, or names a transaction that contradicts it.
     pub async fn new(file: &Path, l1_rpc: &Url) -> Result<Self> {
-        let (source, mut spec) = validate::read(file)?;
+        earlier_release::reject(file)?;
+        let (source, spec) = validate::read(file)?;
         let l1 = l1_checks::connect(l1_rpc, &source, &spec).await?;
-        l1_checks::check(&l1, &source, &spec).await?;
+        let warnings = l1_checks::check(&l1, &source, &spec).await?;
+        for warning in &warnings {
+            note(&format!("a public L1 would reject this file: {warning}"));
+        }
         let (journal, genesis) = (Journal::open(file)?, file.with_file_name(GENESIS_FILE));
-        optional_steps::add_sent(&l1, &journal, &mut spec).await?;
         let has_begun = l1.client.mined_nonce(spec.deployer).await? > 0;
         let predeploys = if has_begun && genesis.exists() {
             predeploys_in(&ande_config::Genesis::text(&genesis)?, spec.chain_id)?
@@ -66,7 +71,7 @@ impl Prepared {
                 l1.max_gas
             );
         }
-        Ok(Self { file: file.to_owned(), l1, launch, journal, done })
+        Ok(Self { file: file.to_owned(), l1, launch, journal, done, warnings })
     }
 
     /// Returns the steps with their cost at L1's current fees.
@@ -107,6 +112,7 @@ impl Prepared {
             balance: l1.client.balance(launch.spec.deployer).await?,
             required_balance: U256::from(max_fee_per_gas) * U256::from(reserved),
             trust: trust::statements(launch),
+            warnings: self.warnings.clone(),
         })
     }
 }
@@ -152,6 +158,8 @@ pub struct Plan {
     pub required_balance: U256,
     /// One paragraph for each party whom users trust.
     pub trust: Vec<String>,
+    /// The unsafe values that only a development L1 allows.
+    pub warnings: Vec<String>,
 }
 
 /// One transaction of a [`Plan`].

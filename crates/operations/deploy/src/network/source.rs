@@ -110,6 +110,15 @@ impl Source {
         })
     }
 
+    /// Parses required whole tokens into the smallest unit of a token with these decimals.
+    pub(super) fn units(&self, key: &str, value: Option<&Value>, decimals: u8) -> U256 {
+        value.and_then(|value| parse_units(&digits(value)?, decimals).ok()).unwrap_or_else(|| {
+            let text = format!("must be whole tokens above 0, with at most {decimals} decimals");
+            self.problem(key, text);
+            U256::ZERO
+        })
+    }
+
     /// Checks the length of a list, and returns its elements with their keys. `what` describes them.
     pub(super) fn list<'a, T>(
         &self,

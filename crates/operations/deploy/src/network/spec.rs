@@ -1,14 +1,15 @@
 //! The content of a valid `network.toml`.
 
 use alloy::primitives::{Address, U256};
-use ande_client::amount::wei;
 use ande_config::NetworkSettings;
-use ande_contracts::{AndeBridge::Committee, AndeSponsor::SponsorTerms};
+use ande_contracts::{AndeBridgeProxy::Committee, AndeSponsor::SponsorTerms};
 use ande_sync::GenesisStateFile;
 use serde_json::{Map, Value};
 
 pub(super) const HOUR: u64 = 3_600;
 pub(crate) const DAY: u64 = 24 * HOUR;
+/// The number of attester keys whose loss must not stop withdrawals.
+pub(super) const SPARE_ATTESTERS: u64 = 2;
 
 /// A valid `network.toml`. Amounts are in wei, and times in seconds.
 #[derive(Debug)]
@@ -51,7 +52,6 @@ pub(super) struct Validators {
     pub(super) owners: Vec<Address>,
     pub(super) min_stake: U256,
     pub(super) max: Option<u16>,
-    pub(super) slash_sink: Option<Address>,
 }
 
 /// `[stake_token]`
@@ -66,19 +66,23 @@ pub(crate) enum Token {
 pub(super) struct Bridge {
     pub(super) committee: Committee,
     pub(super) delay: u64,
-    /// The deposit cap while each listed validator has the minimum stake.
+    /// The deposit cap of ether.
     pub(super) cap: U256,
+    pub(super) token_caps: Vec<TokenCap>,
+}
+
+/// An entry of `bridge.token_caps`.
+#[derive(Debug)]
+pub(super) struct TokenCap {
+    pub(super) token: Address,
+    pub(super) decimals: u8,
+    /// The cap in the token's smallest unit.
+    pub(super) amount: U256,
 }
 
 impl Spec {
     /// Returns the stake of the listed validators if each has the minimum.
     pub(super) fn launch_stake(&self) -> U256 {
         self.validators.min_stake * U256::from(self.validators.owners.len())
-    }
-
-    /// Returns the deposit cap as the bridge stores it: in wei per whole staked token.
-    pub(super) fn wei_per_token(&self, bridge: &Bridge) -> U256 {
-        let tokens = self.validators.min_stake / wei(1) * U256::from(self.validators.owners.len());
-        bridge.cap.div_ceil(tokens)
     }
 }

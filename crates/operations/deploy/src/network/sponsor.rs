@@ -13,7 +13,7 @@ const MIN_COST_BPS: u16 = 5_000;
 const DELAY_BLOCKS: u32 = 16;
 
 /// Returns the terms of an empty table.
-pub(super) fn default_terms() -> SponsorTerms {
+fn default_terms() -> SponsorTerms {
     SponsorTerms {
         delay: 300,
         delayBlocks: DELAY_BLOCKS,

@@ -4,13 +4,17 @@ use alloy::{
     primitives::{Address, B256, Bytes, aliases::U96},
     sol_types::{SolCall as _, SolValue as _},
 };
+use ande_client::proposal::Part;
 use ande_contracts::{
     AndeConsensus::{self, ConsensusConfig},
-    AndeExit, AndeForks, AndePoolFactory,
+    AndeForks, AndePoolFactory,
 };
 use eyre::Result;
 
-use super::spec::{Bridge, DAY, Spec, Token};
+use super::{
+    bridge,
+    spec::{DAY, Spec, Token},
+};
 use crate::{
     contracts::{AndeTimelock, CONSENSUS, DUTIES, EXTENSION, STAKE_TOKEN, TIMELOCK},
     step::{self, Step},
@@ -26,17 +30,17 @@ pub(super) struct Addresses {
     pub(super) timelock: Address,
     pub(super) consensus: Address,
     pub(super) coordinator: Address,
-    /// This address and the next two mean nothing on a network without a bridge.
+    /// This address and the next four mean nothing on a network without a bridge.
     pub(super) bridge: Address,
+    pub(super) admin: Address,
     pub(super) attesters: Address,
+    pub(super) exit: Address,
     pub(super) token_factory: Address,
     pub(super) rewards: Address,
     pub(super) surplus: Address,
     pub(super) forks: Address,
     /// This address means nothing on a network without a sponsor.
     pub(super) sponsor: Address,
-    /// The nonce of the first step that the file can leave out.
-    pub(super) first_optional: u64,
 }
 
 impl Addresses {
@@ -46,33 +50,44 @@ impl Addresses {
             Token::New { .. } => (spec.deployer.create(0), 1),
         };
         let at = |step: u64| spec.deployer.create(first + step);
-        let after_bridge = if spec.bridge.is_some() { 10 } else { 7 };
+        let after_bridge = if spec.bridge.is_some() { 13 } else { 7 };
         Self {
             token,
             timelock: at(0),
             consensus: at(2),
             coordinator: at(5),
-            bridge: at(8),
-            attesters: at(8).create(1),
-            token_factory: at(9),
+            bridge: at(11),
+            admin: at(11).create(1),
+            attesters: at(11).create(1).create(1),
+            exit: at(11).create(2),
+            token_factory: at(12),
             rewards: at(after_bridge),
             surplus: at(after_bridge + 1),
             forks: at(after_bridge + 2),
             sponsor: at(after_bridge + 3),
-            first_optional: first + after_bridge + 3,
+        }
+    }
+
+    /// Returns the proxy or the beacon that names a part's implementation.
+    pub(super) fn of(&self, part: Part) -> Address {
+        match part {
+            Part::Bridge => self.bridge,
+            Part::Attesters => self.attesters,
+            Part::Exit => self.exit,
+            Part::TokenBridge => self.token_factory.create(1),
         }
     }
 }
 
-/// Calls the consensus contract as its owner, during the timelock's set-up phase.
-fn set_up(
+/// Calls a contract as the owner, during the timelock's set-up phase.
+pub(super) fn set_up(
     title: &str,
-    (timelock, consensus): (Address, Address),
+    (timelock, target): (Address, Address),
     calls: Vec<Vec<u8>>,
     is_last: bool,
 ) -> Step {
     let calls = calls.into_iter().map(Bytes::from).collect();
-    let call = AndeTimelock::runSetUpCall { target: consensus, calls, isLast: is_last };
+    let call = AndeTimelock::runSetUpCall { target, calls, isLast: is_last };
     Step::call(title, timelock, call.abi_encode())
 }
 
@@ -123,7 +138,6 @@ pub(super) fn config(spec: &Spec, profile: ConsensusConfig, genesis_hash: B256) 
         autoLaunch: true,
         maxValidators: validators.max.unwrap_or(profile.maxValidators.max(listed)),
         minStake: U96::saturating_from(validators.min_stake),
-        slashSink: validators.slash_sink.unwrap_or(profile.slashSink),
         ..profile
     }
 }
@@ -137,7 +151,7 @@ pub(super) fn after_consensus(
     let owned = (at.timelock, at.consensus);
     let coordinator = step::coordinator(at.coordinator, at.consensus);
     let mut steps = Vec::from(configure_and_bind(owned, config, coordinator)?);
-    steps.extend(spec.bridge.iter().flat_map(|bridge| bridge_steps(spec, bridge, at)));
+    steps.extend(spec.bridge.iter().flat_map(|it| bridge::deploy(it, at)));
     let forks = (at.consensus, spec.owner.fork_notice).abi_encode_params();
     steps.extend([
         step::rewards(at.rewards, at.consensus),
@@ -148,6 +162,7 @@ pub(super) fn after_consensus(
     if spec.has_pool_factory {
         steps.push(Step::create_shared("AndePoolFactory", &AndePoolFactory::BYTECODE, Vec::new()));
     }
+    steps.extend(spec.bridge.as_ref().and_then(|it| bridge::cap_tokens(it, at)));
     steps.push(end_set_up(owned, spec.owner.guardian, &spec.validators.owners));
     Ok(steps)
 }
@@ -177,15 +192,4 @@ pub(crate) fn end_set_up(owned: (Address, Address), guardian: Address, owners: &
         owners.iter().map(|it| AndeConsensus::setAllowedCall::new((*it, true)).abi_encode()),
     );
     set_up("set the guardian, allow the validators, end the set-up", owned, open, true)
-}
-
-fn bridge_steps(spec: &Spec, bridge: &Bridge, at: &Addresses) -> [Step; 3] {
-    let (committee, limits) = (&bridge.committee, (bridge.delay, spec.wei_per_token(bridge)));
-    let exit = (at.bridge, at.consensus).abi_encode_params();
-    [
-        Step::create_shared("AndeExit", &AndeExit::BYTECODE, exit),
-        step::bridge(at.bridge, at.consensus, limits, committee.clone(), at.token_factory)
-            .with_inner("AndeAttesters", (committee.clone(),).abi_encode_params()),
-        step::token_factory(at.token_factory, at.bridge),
-    ]
 }

@@ -1,12 +1,12 @@
 //! Says in plain words whom the users of a network trust.
 
 use alloy::primitives::Address;
-use ande_client::amount::format_tokens;
+use ande_client::amount::{format_tokens, format_units};
 use ande_config::RawData;
 
 use super::{
     launch::Launch,
-    spec::{Bridge, DAY, HOUR, Spec, Token},
+    spec::{Bridge, DAY, HOUR, Spec, Token, TokenCap},
 };
 
 /// Returns one paragraph for each party. `docs/explanation/bridge.md` has the details.
@@ -51,37 +51,54 @@ fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
         format!(
             "Validators: the chain launches when all {listed} listed validators have registered, \
              each with at least {stake} tokens. Those with more than two thirds of the stake decide \
-             the order of transactions, and those with a third can stall the chain. While fewer \
-             than {listed} are registered, new withdrawals wait until the owner admits another or \
-             lowers minValidators."
+             the order of transactions, and can take the fee fund. Those with a third can stall the \
+             chain and its withdrawals."
         ),
         format!(
             "Attesters: {threshold} of {attesters} must sign each withdrawal root. Together with a \
-             quorum of the validators, or with the owner, they can take the bridge's funds, unless \
-             the guardian strikes each forged root within {delay}. Without {} of them, \
-             withdrawals stop, and after 30 days users exit with proofs of their balances.",
+             quorum of the validators they can take the bridge's funds, unless the guardian strikes \
+             each forged root within {delay}. Without {} of them, withdrawals stop until a proposal \
+             replaces the committee.",
             attesters - threshold + 1
         ),
         format!(
-            "Guardian: {} can strike withdrawal roots, pause the bridge for 7 days, and pause \
-             batches and registrations for 3 days. It cannot take funds, but by striking every \
-             root it can end the bridge after 30 days.",
+            "Guardian: {} can strike withdrawal roots, which stops new withdrawals and deposits \
+             until it lifts the strike, and can pause batches and registrations for 3 days. It \
+             cannot take funds, and the owner can replace it.",
             owner.guardian
         ),
         format!(
-            "Owner: {} can, after a public delay of {}, change parameters, choose who may register, \
-             replace the guardian, announce forks and shorten that delay. With 60 more days of \
-             notice the owner can replace the attesters, or move all funds of the bridge to another \
-             contract. Users who disagree must withdraw in that time.",
+            "Owner: {} can, after a public delay of {}, change parameters and deposit caps, choose \
+             who may register, replace the guardian, announce forks and shorten that delay. It can \
+             stop withdrawals through its guardian. An owner that holds enough stake tokens can \
+             become the validators.",
             any_of(&owner.proposers),
             duration(owner.delay)
         ),
-        format!(
-            "Deposits: the bridge accepts {} ether at the minimum stake, and more as the stake \
-             grows. It pays out a tenth of its ether a day, or 10 ether if that is more.",
-            format_tokens(bridge.cap)
-        ),
+        "Proposals: the owner can propose to upgrade the bridge or to replace the attesters, and so \
+         to take the bridge's funds. A proposal takes effect after 2 days if the validators and the \
+         attesters approve it, and after 14 days if one of them approves it and the other does not \
+         oppose it. Both must therefore watch for proposals."
+            .to_owned(),
+        "The end: about 90 days after the last batch that withdrawals can use, anyone can end the \
+         bridge. Users then exit with proofs of their balances in that batch, and later \
+         transactions do not count."
+            .to_owned(),
+        deposits(bridge),
     ]
+}
+
+fn deposits(bridge: &Bridge) -> String {
+    let token = |cap: &TokenCap| {
+        format!(", {} of the token {}", format_units(cap.amount, cap.decimals), cap.token)
+    };
+    format!(
+        "Deposits: the bridge accepts {} ether{}. Tokens that are not in bridge.token_caps cannot \
+         be deposited until the owner gives them a cap with `ande owner cap`. No cap limits \
+         withdrawals.",
+        format_tokens(bridge.cap),
+        bridge.token_caps.iter().map(token).collect::<String>()
+    )
 }
 
 fn common_statements(spec: &Spec) -> Vec<String> {

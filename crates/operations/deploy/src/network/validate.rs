@@ -1,33 +1,31 @@
 //! The checks of `network.toml` that need no L1.
 
-use std::{ops::RangeInclusive, path::Path};
+use std::path::Path;
 
-use alloy::primitives::{Address, U256};
 use ande_client::amount::wei;
 use ande_config::{NetworkSettings, RawData};
-use ande_contracts::AndeBridge::Committee;
 use ande_l1::Finality;
 use ande_preflight::REACHABLE_GAS_LIMIT;
 use ande_primitives::fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
 use ande_sync::GenesisStateFile;
 use eyre::Result;
 use serde_json::{Map, Value, json};
-use url::Url;
 
 use super::{
+    bridge,
     file::{self, File},
+    roles::Roles,
     source::{Source, digits},
-    spec::{Bridge, DAY, HOUR, Owner, Spec, Token, Validators},
+    spec::{DAY, HOUR, Owner, Spec, Token, Validators},
     sponsor,
-    steps::Addresses,
 };
 
 /// One of four validators may be faulty, and none of fewer.
 const MIN_VALIDATORS: usize = 4;
 /// The width of a certificate's bitmap.
 const MAX_VALIDATORS: usize = 256;
-/// A guardian who strikes every record ends the bridge after 30 days, so the owner must be able to
-/// replace the guardian well before then.
+/// The owner must be able to replace a guardian that does not lift its strike before records are so
+/// overdue that nodes accept only forced transactions.
 const MAX_TIMELOCK_HOURS: u64 = 14 * 24;
 /// The highest chain ID that wallets accept (EIP-2294, as MetaMask limits it).
 const MAX_CHAIN_ID: u64 = 4_503_599_627_370_476;
@@ -45,7 +43,7 @@ pub(super) fn read(path: &Path) -> Result<(Source, Spec)> {
 }
 
 fn spec(source: &Source, file: &File) -> Spec {
-    let (chain, mut roles) = (&file.chain, Roles { source, accounts: Vec::new() });
+    let (chain, mut roles) = (&file.chain, Roles::new(source));
     let validators = validators(source, &file.validators, &mut roles);
     let gas_limits = MIN_SCHEDULED_GAS_LIMIT..=REACHABLE_GAS_LIMIT;
     let (rotation, windows) =
@@ -67,7 +65,11 @@ fn spec(source: &Source, file: &File) -> Spec {
         owner: owner(source, &file.owner, &mut roles),
         token: token(source, &file.stake_token, &mut roles, &validators),
         bridge: imported.is_none().then(|| {
-            bridge(source, file.bridge.as_ref().unwrap_or(&file::Bridge::default()), &mut roles)
+            bridge::read(
+                source,
+                file.bridge.as_ref().unwrap_or(&file::Bridge::default()),
+                &mut roles,
+            )
         }),
         imported,
         fees: fees(source, file),
@@ -172,12 +174,16 @@ fn validators(source: &Source, table: &file::Validators, roles: &mut Roles<'_>) 
     if min_stake < wei(1) || min_stake.bit_len() > 96 {
         source.problem("validators.min_stake", "must be from 1 to 79 billion tokens");
     }
+    if table.slash_sink.is_some() {
+        let text = "must be removed: slashed stake is always burnt, because a recipient would gain \
+                    from an offence of its own pool";
+        source.problem("validators.slash_sink", text);
+    }
     let seats = owners.len().max(MIN_VALIDATORS) as u64..=MAX_VALIDATORS as u64;
     Validators {
         owners,
         min_stake,
         max: table.max.map(|max| source.number("validators.max", max, seats) as u16),
-        slash_sink: table.slash_sink.as_ref().map(|sink| roles.read("validators.slash_sink", sink)),
     }
 }
 
@@ -221,99 +227,5 @@ fn token(
         name: source.text("stake_token.name", name.as_deref().unwrap_or_default(), 31),
         symbol: source.text("stake_token.symbol", symbol.as_deref().unwrap_or_default(), 11),
         grants,
-    }
-}
-
-fn bridge(source: &Source, table: &file::Bridge, roles: &mut Roles<'_>) -> Bridge {
-    let attesters =
-        source.list("bridge.attesters", &table.attesters, 1..=32, "entries { address, url }");
-    let count = attesters.len().max(1) as u64;
-    let threshold = table.threshold.unwrap_or(count * 2 / 3 + 1);
-    let threshold = U256::from(source.number("bridge.threshold", threshold, count / 2 + 1..=count));
-    let (mut keys, mut endpoints) = (Vec::new(), Vec::new());
-    for (key, attester) in attesters {
-        keys.push(roles.read(&format!("{key}.address"), &attester.address));
-        endpoints.push(endpoint(source, &format!("{key}.url"), &attester.url));
-    }
-    let (delay, cap) =
-        (table.withdrawal_delay_seconds.unwrap_or(DAY), table.deposit_cap_ether.as_ref());
-    Bridge {
-        committee: Committee { keys, endpoints, threshold },
-        delay: source.number("bridge.withdrawal_delay_seconds", delay, 1..=7 * DAY),
-        cap: source.amount("bridge.deposit_cap_ether", cap, Some(wei(1_000))),
-    }
-}
-
-/// Checks the URL of an attester, which the contract publishes.
-fn endpoint(source: &Source, key: &str, url: &str) -> String {
-    let text = source.text(key, url, 256);
-    match Url::parse(&text) {
-        Ok(url) if !url.username().is_empty() || url.password().or(url.query()).is_some() => {
-            source.problem(key, "becomes public: remove the user, password and query");
-        }
-        Ok(url) if ["http", "https"].contains(&url.scheme()) => {}
-        _ if text.is_empty() => {}
-        _ => source.problem(key, "must be a URL such as https://attester.example"),
-    }
-    text
-}
-
-/// The accounts that the file names, each with its key.
-struct Roles<'a> {
-    source: &'a Source,
-    accounts: Vec<(String, Address)>,
-}
-
-impl Roles<'_> {
-    fn list(
-        &mut self,
-        key: &str,
-        list: &[String],
-        count: RangeInclusive<usize>,
-        what: &str,
-    ) -> Vec<Address> {
-        let list = self.source.list(key, list, count, what);
-        list.iter().map(|(key, text)| self.read(key, text)).collect()
-    }
-
-    fn read(&mut self, key: &str, text: &str) -> Address {
-        let address = self.source.address(key, text);
-        if !address.is_zero() {
-            self.accounts.push((key.to_owned(), address));
-        }
-        address
-    }
-
-    /// Rejects accounts that must not have their role.
-    fn check(&self, spec: &Spec) {
-        fn role(key: &str) -> &str {
-            key.split('[').next().unwrap_or(key)
-        }
-        let planned = Addresses::new(spec);
-        for (index, (key, address)) in self.accounts.iter().enumerate() {
-            let reject = |text: &str| self.source.problem(key, text);
-            let only_receives =
-                matches!(role(key), "stake_token.recipients" | "validators.slash_sink");
-            if *address == spec.deployer {
-                reject("must not be the deployer, who keeps no role; name another account");
-            }
-            if [planned.token, planned.consensus].contains(address)
-                || (*address == planned.timelock && !only_receives)
-            {
-                reject("must not be one of the network's own contracts; name another account");
-            }
-            for (other, _) in self.accounts[..index].iter().filter(|it| it.1 == *address) {
-                if role(other) == role(key) {
-                    reject(&format!("repeats {other}; list each account once"));
-                } else if role(key) == "bridge.attesters"
-                    && matches!(
-                        role(other),
-                        "validators.owners" | "owner.proposers" | "owner.guardian"
-                    )
-                {
-                    reject(&format!("is also {other}; an attester must be an independent party"));
-                }
-            }
-        }
     }
 }

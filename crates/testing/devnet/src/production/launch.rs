@@ -7,7 +7,7 @@ use ande_client::rpc::Rpc;
 use ande_deploy::nodes::{NodeToml, join::POSTER_KEY_FILE};
 use ande_signing::keys::ATTESTER_KEY_FILE;
 use ande_util::text_file::read_text;
-use eyre::{Context as _, Result, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde_json::json;
 use toml_edit::{Array, DocumentMut, InlineTable, Value, value};
 
@@ -22,7 +22,7 @@ use super::{
 use crate::{Launch, OnOrphan, Process};
 
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(300);
-/// Stake tokens for the Safe. The template leaves none for a validator that joins later.
+/// The stake tokens that the owner's Safe keeps for validators that join later.
 const TOKEN_RESERVE: i64 = 100_000;
 
 /// Runs the commands of the team, the operators and the first user.
@@ -32,15 +32,16 @@ pub(super) struct Launcher<'a> {
 }
 
 impl Launcher<'_> {
-    /// Deploys the Safe and the network, sets up all nodes, and registers the validators.
+    /// Deploys the Safes and the network, sets up all nodes, and registers the validators.
     pub(super) async fn launch(&self, l1: &L1, code: &SafeCode) -> Result<Safe> {
-        (self.say)("deploying a Safe on L1");
+        (self.say)("deploying the Safes of the owner and the guardian on L1");
         fs::create_dir_all(self.layout.dir.join(KEYS_DIR))?;
         for name in SAFE_OWNERS.into_iter().chain([USER]) {
             self.new_account(l1, name).await?;
         }
         let safe = Safe::deploy(self.layout, code).await?;
-        self.deploy(l1, safe.address).await?;
+        let guardian = safe.guardian.wrap_err("the guardian has no Safe")?;
+        self.deploy(l1, safe.address, guardian).await?;
         l1.finalize().await?;
         for node in &self.layout.validators {
             self.init(&format!("validator --p2p 127.0.0.1:{}", node.ports.p2p), node).await?;
@@ -60,7 +61,7 @@ impl Launcher<'_> {
     }
 
     /// Collects the participants' addresses, fills in `network.toml`, and deploys it.
-    async fn deploy(&self, l1: &L1, safe: Address) -> Result<()> {
+    async fn deploy(&self, l1: &L1, safe: Address, guardian: Address) -> Result<()> {
         let entry = |address: Address, key: &str, item: Value| {
             InlineTable::from_iter([("address", address.to_string().into()), (key, item)])
         };
@@ -68,12 +69,13 @@ impl Launcher<'_> {
         for node in &self.layout.validators {
             owners.push(self.new_account(l1, &node.owner()).await?.to_string());
         }
-        for node in &self.layout.attesters {
+        for node in self.layout.attesters.iter().chain(&self.layout.spare_attesters) {
             let key = format!("{}/{ATTESTER_KEY_FILE}", node.dir());
             self.ande(&format!("keys new --attester {key}")).await?;
+            // An attester pays for its votes on proposals.
+            l1.fund(self.address(&key)?).await?;
             attesters.push(entry(self.address(&key)?, "url", node.rpc.as_str().into()));
         }
-        let guardian = self.new_account(l1, "guardian").await?;
         self.ande(&format!("network init --dir {TEAM_DIR}")).await?;
         let file = format!("{TEAM_DIR}/network.toml");
         self.edit(&file, |spec| {

@@ -26,13 +26,15 @@ pub(super) const KEYS_DIR: &str = "keys";
 const NODES_DIR: &str = "nodes";
 pub(super) const NETWORK_FILE: &str = "team/network.json";
 
-/// The accounts that own the Safe.
+/// The accounts that own the owner's Safe and the guardian's.
 pub(super) const SAFE_OWNERS: [&str; 3] = ["safe-1", "safe-2", "safe-3"];
 /// The account that has ether on both chains.
 pub(super) const USER: &str = "user";
 
 const VALIDATORS: usize = 4;
-const ATTESTERS: usize = 3;
+const ATTESTERS: usize = 5;
+/// The committee's threshold. The other members are spares, whose nodes do not run.
+const RUNNING_ATTESTERS: usize = 3;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Layout {
@@ -42,6 +44,8 @@ pub(super) struct Layout {
     pub(super) l1_rpc: String,
     pub(super) validators: Vec<Node>,
     pub(super) attesters: Vec<Node>,
+    #[serde(default)]
+    pub(super) spare_attesters: Vec<Node>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -65,13 +69,16 @@ impl Layout {
             };
             (1..).zip(all).map(node).collect()
         };
+        let mut attesters: Vec<Node> = nodes("attester", &ports.attesters);
+        let spare_attesters = attesters.split_off(RUNNING_ATTESTERS);
         Ok(Self {
             dir: dir.to_owned(),
             port_offset,
             l1_port: ports.settlement,
             l1_rpc: url(ports.settlement),
             validators: nodes("validator", &ports.nodes),
-            attesters: nodes("attester", &ports.attesters),
+            attesters,
+            spare_attesters,
         })
     }
 

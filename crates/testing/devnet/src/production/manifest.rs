@@ -49,14 +49,17 @@ impl Manifest {
              {nodes}\n\
              Network file  {NETWORK_FILE}\n\
              Safe          {safe}, the timelock's proposer\n\
+             Guardian      {guardian}\n\
              Safe owners   {owners} (two must sign)\n\
              User          {user}, with ether on both chains\n\
-             Other keys    {KEYS_DIR}/ has the guardian and the owners of the stake\n\n\
+             Other keys    {KEYS_DIR}/ has the owners of the stake\n\n\
              To rehearse a change, see docs/chain-owners/rehearse.md. Ctrl-C stops all processes.\n",
             l1 = layout.l1_rpc,
             dir = layout.dir.display(),
             nodes = table(&["NODE", "JSON-RPC", "CONFIGURATION"], &nodes),
             safe = self.safe.address,
+            guardian =
+                self.safe.guardian.map_or(key_file("guardian"), |it| format!("{it}, a Safe")),
             owners = SAFE_OWNERS.map(key_file).join(", "),
             user = key_file(USER),
         )

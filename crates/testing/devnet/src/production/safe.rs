@@ -76,10 +76,12 @@ impl SafeCode {
     }
 }
 
-/// A deployed Safe.
+/// The owner's Safe, and the guardian's.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Safe {
     pub(super) address: Address,
+    /// The guardian of a stored rehearsal may be a key.
+    pub(super) guardian: Option<Address>,
     multi_send: Address,
 }
 
@@ -115,22 +117,26 @@ impl Safe {
             receipt.contract_address.wrap_err("the receipt names no contract")
         };
         let singleton = create(&code.singleton, &[]).await?;
-        let address = create(&code.proxy, &singleton.abi_encode()).await?;
         let multi_send = create(&code.multi_send, &[]).await?;
-        let (safe, none) = (ISafe::new(address, payer.provider()), Address::ZERO);
-        let owners = owners.iter().map(PrivateKeySigner::address).collect();
-        let threshold = U256::from(THRESHOLD);
-        let setup = safe.setup(owners, threshold, none, Bytes::new(), none, none, U256::ZERO, none);
-        payer.send("set up the Safe", setup.into_transaction_request()).await?;
-        Ok(Self { address, multi_send })
+        let new_safe = async || {
+            let address = create(&code.proxy, &singleton.abi_encode()).await?;
+            let (safe, none) = (ISafe::new(address, payer.provider()), Address::ZERO);
+            let owners = owners.iter().map(PrivateKeySigner::address).collect();
+            let (threshold, zero) = (U256::from(THRESHOLD), U256::ZERO);
+            let setup = safe.setup(owners, threshold, none, Bytes::new(), none, none, zero, none);
+            payer.send("set up the Safe", setup.into_transaction_request()).await?;
+            eyre::Ok(address)
+        };
+        Ok(Self { address: new_safe().await?, guardian: Some(new_safe().await?), multi_send })
     }
 
     /// Executes all calls of a batch file in one transaction, as the Transaction Builder does.
     pub(super) async fn execute(&self, layout: &Layout, file: &Path) -> Result<B256> {
         let batch: Batch = read_json(file)?;
+        let from = batch.meta.created_from_safe_address;
         ensure!(
             batch.chain_id == L1_CHAIN_ID.to_string()
-                && batch.meta.created_from_safe_address == self.address,
+                && (from == self.address || Some(from) == self.guardian),
             "{} is for another Safe or chain; write it with --from {} --l1-rpc {}",
             file.display(),
             self.address,
@@ -143,7 +149,7 @@ impl Safe {
         });
         let data = Bytes::from(multiSendCall { transactions: packed.collect() }.abi_encode());
         let (payer, owners) = owners(layout)?;
-        let safe = ISafe::new(self.address, payer.provider());
+        let safe = ISafe::new(from, payer.provider());
         let (to, op, zero, none) = (self.multi_send, DELEGATE_CALL, U256::ZERO, Address::ZERO);
         let (nonce, input) = (safe.nonce().call().await?, data.clone());
         let hash =

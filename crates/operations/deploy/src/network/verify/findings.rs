@@ -11,6 +11,8 @@ pub struct Findings {
     pub differences: Vec<String>,
     /// Facts that a user should know, and that do not contradict the file.
     pub notes: Vec<String>,
+    /// The known implementations that the bridge's proxies run. An unknown one is a difference.
+    pub implementations: Vec<String>,
 }
 
 impl Findings {

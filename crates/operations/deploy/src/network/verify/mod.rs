@@ -1,5 +1,6 @@
 //! Compares L1 and `network.json` with what follows from `network.toml`.
 
+mod bridge;
 mod findings;
 mod state;
 
@@ -14,11 +15,11 @@ use url::Url;
 
 pub use self::findings::Findings;
 use super::{
-    explorer,
+    earlier_release, explorer,
     genesis::{missing_note, predeploys_in},
     l1_checks,
     launch::Launch,
-    optional_steps, validate,
+    validate,
 };
 use crate::{
     history::{self, Journal},
@@ -48,11 +49,11 @@ pub async fn verify(
     l1_rpc: &Url,
     explorer: Option<(&Path, &Path)>,
 ) -> Result<Verification> {
-    let (source, mut spec) = validate::read(file)?;
+    earlier_release::reject(file)?;
+    let (source, spec) = validate::read(file)?;
     let published = NetworkFile::read(&file.with_file_name(NetworkFile::NAME))?;
     let l1 = l1_checks::connect(l1_rpc, &source, &spec).await?;
     let journal = Journal::open(file)?;
-    let unrequested = optional_steps::add_sent(&l1, &journal, &mut spec).await?;
     let predeploys = predeploys_in(published.genesis.get(), spec.chain_id)?;
     let launch = Launch::new(spec, &predeploys, l1.is_amsterdam)?;
     if let Some((dir, openzeppelin)) = explorer {
@@ -75,10 +76,10 @@ pub async fn verify(
     if !launch.genesis.missing.is_empty() {
         findings.notes.push(missing_note(&launch.genesis.missing));
     }
-    for name in unrequested {
-        findings
-            .notes
-            .push(format!("the deployment also has {name}, which the file does not ask for"));
+    if sent.iter().any(|it| it.fault.is_some()) {
+        let advice =
+            "if another release of ande deployed this network, verify it with that release";
+        findings.notes.push(advice.to_owned());
     }
     Ok(Verification {
         findings,
@@ -99,10 +100,13 @@ pub(super) async fn compare_contracts(
         let found = l1.client.code(*address).await?;
         if found != *expected {
             let contract = launch.contracts().find(|it| it.address == *address);
-            let name = contract.map_or("the data contract", |it| it.name);
+            let name = contract.map_or("the data contract", |it| it.label.as_str());
             let fault = if found.is_empty() { "has no code" } else { "has other code" };
             findings.differences.push(format!("{name} at {address} {fault}"));
         }
+    }
+    if launch.spec.bridge.is_some() {
+        bridge::compare_proxies(l1, launch, &mut findings).await?;
     }
     let has_same_code = findings.differences.is_empty();
     match state::compare(l1, launch, first_block, &mut findings).await {

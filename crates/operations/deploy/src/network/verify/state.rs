@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 
 use alloy::{
-    primitives::{Address, B256, U256, keccak256},
+    primitives::{B256, U256, keccak256},
     rpc::types::{Filter, Log},
     sol_types::SolEvent,
 };
 use ande_client::text::plain;
 use ande_contracts::{
-    AndeAttesters, AndeBridge,
+    AndeBridge::CapSet,
     AndeConsensus::{self, AllowedSet, ConsensusConfig, ParamUpdated, ParamsEffective},
 };
 use ande_l1::LogSpan;
 use eyre::Result;
 
-use super::findings::Findings;
+use super::{bridge, findings::Findings};
 use crate::{
     contracts::AndeTimelock::{self, CallScheduled, RoleGranted},
     l1::L1,
@@ -32,13 +32,16 @@ pub(super) async fn compare(
     let logs = logs(l1, launch, first_block).await?;
     timelock(l1, launch, &logs, findings).await?;
     consensus(l1, launch, &logs, findings).await?;
-    bridge(l1, launch, findings).await
+    bridge::compare_state(l1, launch, &events(&logs), findings).await
 }
 
-/// Returns the events that name accounts, operations and pending changes, which the contracts cannot list.
+/// Returns the events that name accounts, tokens, operations and pending changes, which the
+/// contracts cannot list.
 async fn logs(l1: &L1, launch: &Launch, first_block: u64) -> Result<Vec<Log>> {
-    let filter = Filter::new().address(vec![launch.at.timelock, launch.at.consensus]);
-    let filter = filter.event_signature(vec![
+    let mut contracts = vec![launch.at.timelock, launch.at.consensus];
+    contracts.extend(launch.spec.bridge.as_ref().map(|_| launch.at.bridge));
+    let filter = Filter::new().address(contracts).event_signature(vec![
+        CapSet::SIGNATURE_HASH,
         RoleGranted::SIGNATURE_HASH,
         CallScheduled::SIGNATURE_HASH,
         AllowedSet::SIGNATURE_HASH,
@@ -144,31 +147,4 @@ fn parameters(found: &ConsensusConfig, expected: &ConsensusConfig, findings: &mu
         evidenceWindow unbondingDelay haltTimeout jailDuration baseSlashBps correlationFactor
         reporterShareBps downtimeSlashBps2 downtimeSlashBps3 slashSink
     );
-}
-
-/// The bridge's delay and links are part of its code.
-async fn bridge(l1: &L1, launch: &Launch, findings: &mut Findings) -> Result<()> {
-    let (spec, at) = (&launch.spec, &launch.at);
-    let Some(planned) = &spec.bridge else { return Ok(()) };
-    let bridge = AndeBridge::new(at.bridge, &l1.provider);
-    for (what, found, expected) in [
-        ("the bridge's verifier", bridge.verifier().call().await?, at.attesters),
-        ("the bridge's next verifier", bridge.pendingVerifier().call().await?.next, Address::ZERO),
-        ("the bridge's successor", bridge.successor().call().await?, Address::ZERO),
-    ] {
-        findings.expect(what, &found, &expected);
-    }
-    let cap = bridge.weiPerToken().call().await?;
-    findings.expect("the deposit cap in wei per staked token", &cap, &spec.wei_per_token(planned));
-    let found = AndeAttesters::new(at.attesters, &l1.provider).committee().call().await?;
-    let expected = &planned.committee;
-    findings.expect("the attester committee", &found.keys, &expected.keys);
-    findings.expect("the attesters' threshold", &found.threshold, &expected.threshold);
-    // Each attester may change its own URL, which gives it no power.
-    for ((key, url), first) in found.keys.iter().zip(&found.endpoints).zip(&expected.endpoints) {
-        if url != first {
-            findings.notes.push(format!("the attester {key} has the URL {}", plain(url)));
-        }
-    }
-    Ok(())
 }
