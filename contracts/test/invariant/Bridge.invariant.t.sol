@@ -18,9 +18,6 @@ contract BridgeHandler is BridgeFixture {
     uint256 private _deposited;
     /// @dev Batch of the first record with each message.
     uint64[] private _recordedIn;
-    uint256 private _day;
-    /// @dev What the account outside may have by the end of that day.
-    uint256 private _mostOutside;
 
     constructor() {
         deployBridge();
@@ -30,7 +27,7 @@ contract BridgeHandler is BridgeFixture {
     }
 
     function _isOpen() private view returns (bool) {
-        return clock >= bridge.pausedUntil();
+        return bridge.struckAt() == 0;
     }
 
     function act(uint256 seed) external {
@@ -42,13 +39,13 @@ contract BridgeHandler is BridgeFixture {
         else if (what < 9) _batch(value);
         else if (what < 14) _claim(value);
         else if (what < 16) pass(value % (2 * DAY));
-        else if (what == 16) _pause(value);
+        else if (what == 16) _strikeOrLift();
         else if (what == 17) _escape();
         else if (what == 18) _halt();
         else if (what < 22) _endEpoch(uint32(value % 3));
         else if (what == 22) _reward(uint64(value % (consensus.currentEpoch() + 1)));
         else if (what == 23) join(STAKE + value % STAKE);
-        else if (value % 4 == 0) accept(proposeCoordinator());
+        else if (value % 4 == 0) _replaceCoordinator();
         readLogs();
     }
 
@@ -85,24 +82,24 @@ contract BridgeHandler is BridgeFixture {
 
     function _claim(uint256 value) private {
         if (_recordedIn.length == 0) return;
-        if (_isOpen()) _collect();
         uint64 number = uint64(value % _recordedIn.length);
         uint64 index = _recordedIn[bound(value >> 64, number, _recordedIn.length - 1)];
-        bool due = _isOpen() && !bridge.claimed(number) && clock >= bridge.records(index)[0].readyAt;
+        bool due = !bridge.claimed(number) && clock >= bridge.records(index)[0].readyAt;
         assertTrue((refusal(claiming(number, index)) == 0) == due, "I2");
     }
 
-    function _collect() private {
-        if (_day != clock / DAY) {
-            (_day, _mostOutside) = (clock / DAY, OUTSIDE.balance + Math.max(address(bridge).balance / 10, 10 ether));
+    function _strikeOrLift() private {
+        if (!_isOpen()) return lift();
+        strike(0);
+        while (_recordedIn.length != 0 && bridge.records(_recordedIn[_recordedIn.length - 1]).length == 0) {
+            _recordedIn.pop();
         }
-        bridge.collect(OUTSIDE);
     }
 
-    function _pause(uint256 value) private {
-        bool open = _isOpen();
-        if (open) VM.prank(GUARDIAN);
-        refusal(open || value % 4 == 0 ? abi.encodeCall(bridge.pause, ()) : abi.encodeCall(bridge.unpause, ()));
+    function _replaceCoordinator() private {
+        accept(proposeCoordinator());
+        VM.prank(address(admin));
+        bridge.setCoordinator(coordinator);
     }
 
     function _escape() private {
@@ -146,7 +143,7 @@ contract BridgeHandler is BridgeFixture {
     }
 
     function check() external view {
-        uint256 leaving = bridge.owed(OUTSIDE);
+        uint256 leaving = 0;
         for (uint64 i = 0; i < withdrawals.length; ++i) {
             if (!bridge.claimed(i)) leaving += withdrawals[i].amount;
         }
@@ -156,7 +153,6 @@ contract BridgeHandler is BridgeFixture {
         }
         assertEq(address(bridge).balance, RESERVE - GATE.balance + arriving + leaving, "I1");
         assertEq(INSIDE.balance + OUTSIDE.balance + arriving + leaving, _deposited, "what users have");
-        assertLe(OUTSIDE.balance, _mostOutside, "I6");
     }
 
     function amountOf(bytes calldata input) external pure returns (uint256) {
@@ -166,16 +162,13 @@ contract BridgeHandler is BridgeFixture {
     /// @notice Whatever happened, every wei gets out.
     function takeAllOut() external {
         VM.recordLogs();
+        lift();
         pass(70 days);
         deliver();
         _batch(INSIDE.balance);
         pass(DAY);
         for (uint64 i = 0; i < withdrawals.length; ++i) {
             if (!bridge.claimed(i)) claim(i, _recordedIn[i]);
-        }
-        for (uint256 day = 0; day < 60; ++day) {
-            pass(DAY);
-            bridge.collect(OUTSIDE);
         }
         assertEq(OUTSIDE.balance, _deposited, "I7");
         for (uint64 epoch = 1; epoch < consensus.currentEpoch(); ++epoch) {
@@ -212,7 +205,7 @@ contract BridgeInvariants {
         targets[0].selectors[0] = handler.act.selector;
     }
 
-    /// R111, R117, R118, R119, R124.
+    /// R111, R117, R124, R144.
     function invariant_noWeiIsMadeOrLost() external view {
         handler.check();
     }

@@ -1,87 +1,300 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {TestBase} from "../utils/TestBase.sol";
-import {PartiesHandler} from "./PartiesHandler.sol";
+import {UpgradeableBeacon} from "@openzeppelin/contracts/proxy/beacon/UpgradeableBeacon.sol";
+import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
+
+import {Record} from "../../src/bridge/RootRecords.sol";
+import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
+import {VM} from "../utils/Vm.sol";
+import {PartiesHandler, THIEF} from "./PartiesHandler.sol";
 
 /// @title PartiesInvariants
 /// @notice What the bridge promises whatever the owner, the guardian, the validators, the attesters and strangers do.
-/// @dev Each fuzz run is one history, drawn from its seed. It begins with honest parties, so that there are funds to take.
-contract PartiesInvariants is TestBase {
-    PartiesHandler private handler;
-
-    function setUp() external {
-        handler = new PartiesHandler();
+/// @dev An invariant about the future plays that future from the last state of a history. Forge discards its changes.
+/// forge-config: default.invariant.runs = 4
+/// forge-config: default.invariant.depth = 48
+/// forge-config: default.invariant.check_interval = 0
+/// forge-config: ci.invariant.runs = 64
+/// forge-config: ci.invariant.check_interval = 0
+contract PartiesInvariants is PartiesHandler {
+    struct FuzzSelector {
+        address addr;
+        bytes4[] selectors;
     }
 
-    function _run(uint256 seed, uint256 steps) private {
-        for (uint256 step = 0; step < steps; ++step) {
-            handler.act(uint256(keccak256(abi.encode(seed, step))));
-            handler.checkNothingIsStolen();
+    function setUp() external {
+        startHistory();
+    }
+
+    function targetContracts() external view returns (address[] memory targets) {
+        targets = new address[](1);
+        targets[0] = address(this);
+    }
+
+    function targetSelectors() external view returns (FuzzSelector[] memory targets) {
+        targets = new FuzzSelector[](1);
+        targets[0] = FuzzSelector(address(this), new bytes4[](1));
+        targets[0].selectors[0] = this.act.selector;
+    }
+
+    /// @notice Two lost attester keys and a validator that is dead, exits or is slashed delay no withdrawal.
+    /// R140, R141.
+    function invariant_Q1_smallLossesInterruptNothing() public {
+        if (!_makePeace()) return;
+        wait(0);
+        // The fixture never signs with the last two attester keys, or with the last validator's key in a set of four.
+        uint64 epoch = consensus.currentEpoch();
+        if (entropy % 2 == 0) requestExit(4);
+        else equivocate(epoch, indexOf(epoch, 4), key(4));
+        finishEpochs(3);
+        resume();
+        assertEq(consensus.getActiveValidators().length, 3, "the set is below its minimum size");
+        _withdrawInOneDelay();
+    }
+
+    /// @notice Without any one party or the guardian, or with a blocking minority of attesters, the bridge works within
+    ///         21 days and undoes no payment.
+    /// R144, R199, R200.
+    function invariant_Q2_anAbsentPartyIsReplaced() public {
+        if (!_makePeace()) return;
+        for (uint256 i = 0; i < 5; ++i) {
+            uint256 snapshot = VM.snapshotState();
+            this.outlive(2 ** Math.min(i, 3), i == 4);
+            VM.revertToState(snapshot);
+            resume();
         }
     }
 
-    function _leave(uint256 seed, uint256 hostile, uint256 gone) private {
-        _run(seed, 24);
-        handler.cast(hostile, gone);
-        _run(~seed, 40);
-        handler.getOut(seed);
+    /// @notice No party steals alone, and no pair steals past the strike or the veto that the trust table names.
+    /// R140, R144, R153, R158, R198, R199, R200.
+    /// forge-config: default.invariant.runs = 16
+    /// forge-config: ci.invariant.runs = 200
+    function invariant_Q3_nothingIsStolen() public {
+        resume();
+        // Whatever the thieves have begun can ripen: a forged record, or a proposal.
+        wait(14 days);
+        attack(entropy | 1);
+        _assertNothingIsStolen();
     }
 
-    /// R140, R146, R158.
-    /// forge-config: default.fuzz.runs = 12
-    /// forge-config: ci.fuzz.runs = 200
-    /// forge-config: quick.fuzz.runs = 12
-    function testFuzz_withoutTheAttesters_everybodyTogetherStealsNothing(uint256 seed) external {
-        _run(seed, 24);
-        handler.cast(handler.OWNER() | handler.GUARDIAN_PARTY() | handler.COALITION(), 0);
-        _run(~seed, 128);
+    /// @notice Holders with a key or a recipient are paid in time, and the hostile party does not get the pool's ether.
+    /// R150, R151, R152, R153, R197.
+    function invariant_Q4_noPartyFreezesFunds() public {
+        resume();
+        if (hostile == 0) (hostile, gone) = (2 ** (entropy % 4), 0);
+        uint256 deadline = clock + (hostile & THE_VALIDATORS != 0 ? 190 days : 100 days);
+        while (!this.tryToLeave()) assertLe(clock, deadline, "every holder is paid in time");
+        for (uint256 i = 0; i < 3; ++i) {
+            attack(_draw());
+            wait(15 days);
+        }
+        _assertNothingIsStolen();
     }
 
-    /// R120, R146, R150, R151, R154.
-    /// forge-config: default.fuzz.runs = 6
-    /// forge-config: ci.fuzz.runs = 100
-    /// forge-config: quick.fuzz.runs = 6
-    function testFuzz_hostileOwner_everyHolderGetsOut(uint256 seed) external {
-        _leave(seed, handler.OWNER(), 0);
+    /// @notice Single keys never cause the end. The end pays the balances of the exit block, and nothing later.
+    /// R150, R151, R197.
+    function invariant_Q5_theEndPaysTheExitBlock() public {
+        resume();
+        if (isFaultless) {
+            assertTrue(clock < bridge.endsAt() && !bridge.hasEnded(), "single keys cannot end the bridge");
+        }
+        if (!bridge.hasEnded()) {
+            wait(DAY);
+            if (clock < bridge.endsAt()) {
+                setTime(bridge.endsAt() - 1);
+                assertTrue(!tryEnd(), "the end is not early");
+            }
+            // This payment is recorded too late.
+            pay(0, 1, holders[0].balance);
+            wait(1);
+            assertTrue(tryEnd(), "anyone can end the bridge");
+        }
+        exitAll();
+        assertTrue(arePaid(), "the exits pay the balances of the exit block to the wei");
+        assertTrue(!tryStep(abi.encodeCall(this.depositEther, (0, holders[0], 1))), "no deposit follows the end");
     }
 
-    /// R119, R144, R150, R151.
-    /// forge-config: default.fuzz.runs = 4
-    /// forge-config: ci.fuzz.runs = 100
-    /// forge-config: quick.fuzz.runs = 4
-    function testFuzz_hostileGuardian_everyHolderGetsOut(uint256 seed) external {
-        _leave(seed, handler.GUARDIAN_PARTY(), 0);
+    /// @notice The three parties repair each broken proxy and keep its state, also during a strike and after the end.
+    /// R198, R199, R200.
+    function invariant_Q6_thePartiesRepairEveryProxy() public {
+        resume();
+        asGuardian(address(bridge), abi.encodeCall(bridge.strike, (0)));
+        if (!isChainLost && !consensus.launched()) relaunch();
+        // The validators cannot approve during a halt, and the attesters cannot vote through their broken contract.
+        uint256 delay = consensus.launched() ? 2 days : 14 days;
+        _repair(address(bridge), upgrading(drainCode), upgrading(bridgeCode.bridge), delay);
+        _repair(address(bridge.exit()), upgrading(drainCode), upgrading(bridgeCode.exit), delay);
+        UpgradeableBeacon beacon = tokenFactory.beacon();
+        bytes memory fix = abi.encodeCall(beacon.upgradeTo, (beacon.implementation()));
+        _repair(address(beacon), abi.encodeCall(beacon.upgradeTo, (drainCode)), fix, delay);
+        if (consensus.launched() && !bridge.hasEnded()) {
+            _repair(address(attesters), upgrading(drainCode), upgrading(bridgeCode.attesters), 14 days);
+        }
     }
 
-    /// R140, R150, R151.
-    /// forge-config: default.fuzz.runs = 4
-    /// forge-config: ci.fuzz.runs = 100
-    /// forge-config: quick.fuzz.runs = 4
-    function testFuzz_hostileValidators_everyHolderGetsOut(uint256 seed) external {
-        _leave(seed, handler.COALITION(), 0);
+    /// @notice A withdrawal of any size takes one delay and one transaction, and a rejected deposit comes back.
+    /// R112, R114, R117.
+    function invariant_Q7_aWithdrawalTakesOneDelay() public {
+        if (!_makePeace()) return;
+        wait(0);
+        bridge.setCap(address(0), type(uint256).max);
+        this.depositEther(0, holders[0], entropy % 900_000 ether + 1);
+        this.depositTokens(1, entropy % 1e36 + 1);
+        this.depositEther(1, REVERTS, 1 ether);
+        _withdrawInOneDelay();
     }
 
-    /// R116, R150, R151.
-    /// forge-config: default.fuzz.runs = 4
-    /// forge-config: ci.fuzz.runs = 100
-    /// forge-config: quick.fuzz.runs = 4
-    function testFuzz_hostileAttesters_everyHolderGetsOut(uint256 seed) external {
-        _leave(seed, handler.ATTESTERS(), 0);
+    /// @notice Every deadline counts from an L1 event, and no stale batch or block timestamp moves the end.
+    /// R117, R150, R199.
+    /// forge-config: default.invariant.runs = 8
+    /// forge-config: default.invariant.check_interval = 1
+    /// forge-config: ci.invariant.runs = 200
+    /// forge-config: ci.invariant.check_interval = 1
+    function invariant_Q8_deadlinesCountL1Time() public {
+        resume();
+        (Record memory ready, uint256 start) = (readyRecord(), bridge.endsAt() - 90 days);
+        assertEq(ready.readyAt, recordedAt[ready.batchIndex] + DAY, "a record is ready after one delay");
+        assertTrue(start == firstDepositAt || hasRecordAt[start], "the end counts from an L1 event");
+        assertLe(start, acceptedAt[ready.batchIndex], "the end counts from no later than the batch");
+        assertLe(latestEnd, bridge.endsAt(), "the end never comes closer");
+
+        (AndeAdmin.Proposal memory proposal, uint256 dueAt, uint256 lapsesAt) = admin.openProposal();
+        if (proposal.id == 0) return;
+        bool isUnanimous = proposal.validatorsApproved && proposal.attestersApproved;
+        if (dueAt != 0) assertEq(dueAt, proposedAt + (isUnanimous ? 2 days : 14 days), "a proposal's delay");
+        assertEq(lapsesAt, proposedAt + 30 days, "a proposal's lifetime");
     }
 
-    /// R150, R151.
-    /// forge-config: default.fuzz.runs = 4
-    /// forge-config: ci.fuzz.runs = 100
-    /// forge-config: quick.fuzz.runs = 4
-    function testFuzz_validatorsOrAttestersGone_everyHolderGetsOut(uint256 seed) external {
-        _leave(seed, 0, seed % 2 == 0 ? handler.COALITION() : handler.ATTESTERS());
+    /// @notice A few random histories miss some casts, so this test gives each cast one history.
+    function test_everyCast_stealsNothingAndFreezesNothing() external {
+        uint256 ended = 0;
+        for (uint256 number = 0; number < CASTS; ++number) {
+            uint256 snapshot = VM.snapshotState();
+            bool hasEnded = this.playCast(number);
+            VM.revertToState(snapshot);
+            if (hasEnded) ++ended;
+        }
+        assertTrue(ended != 0 && ended != CASTS, "holders leave by exits in some histories, and by claims in others");
     }
 
-    /// @notice Owner and guardian have no duties, so this is also the case in which they are gone.
-    function test_withHonestParties_everyHolderGetsOutByClaims() external {
-        _run(1, 64);
-        assertGt(handler.getOut(1), 1, "there were funds");
-        assertTrue(!handler.hasEnded(), "the bridge stays open");
+    // Futures -------------------------------------------------------------------------------------
+
+    /// @notice Plays a history with this cast until the holders have left, and returns whether the bridge has ended.
+    function playCast(uint256 number) external returns (bool) {
+        cast(number);
+        for (uint256 step = 0; step < 16; ++step) {
+            this.act(number);
+        }
+        invariant_Q4_noPartyFreezesFunds();
+        return bridge.hasEnded();
+    }
+
+    /// @notice The holders try every way out. Unless that pays them all, the parties act and eight days pass.
+    function tryToLeave() external returns (bool isPaid) {
+        claimAll();
+        if (tryEnd() || bridge.hasEnded()) {
+            exitAll();
+            assertTrue(arePaid(), "the exits pay every holder to the wei");
+        }
+        if (arePaid()) return true;
+        withdrawAll();
+        attack(_draw());
+        wait(8 days);
+    }
+
+    /// @notice A party disappears, and the others repair the bridge.
+    /// @param isMinority Whether only three attesters stop signing, and veto their replacement.
+    function outlive(uint256 party, bool isMinority) external {
+        (uint256 start, bool hasTime) = (clock, clock + 21 days < bridge.endsAt());
+        if (party == THE_GUARDIAN) asGuardian(address(bridge), abi.encodeCall(bridge.strike, (0)));
+        gone = party;
+        if (party == THE_ATTESTERS) _replaceAttesters(isMinority);
+        if (party == THE_VALIDATORS) _replaceValidators();
+        do {
+            withdrawAll();
+            wait(DAY);
+            claimAll();
+            assertLe(clock - start, 21 days, "withdrawals work within 21 days");
+        } while (!arePaid() || bridge.struckAt() != 0);
+        // A history that had already used up most of the 90 days cannot promise this.
+        if (hasTime) assertTrue(!tryEnd(), "the bridge does not end");
+        this.depositEther(0, holders[0], 1 ether);
+        postMessages();
+        assertEq(holders[0].balance, 1 ether, "deposits work");
+    }
+
+    function _replaceAttesters(bool isMinority) private {
+        wait(TIMELOCK);
+        postMessages();
+        propose(address(attesters), abi.encodeCall(attesters.setCommittee, (freshCommittee())));
+        castVotes(VALIDATORS, 0, 3, APPROVE);
+        if (isMinority) {
+            castVotes(ATTESTERS, 0, 4, APPROVE);
+            castVotes(ATTESTERS, 4, SEATS, VETO);
+        }
+        wait(14 days);
+        assertTrue(tryExecute(), "the attesters are replaced after 14 days");
+        gone = 0;
+    }
+
+    /// @dev The halt takes 5 days, in which the owner's admission of the newcomers passes its timelock.
+    function _replaceValidators() private {
+        wait(5 days);
+        if (consensus.launched()) consensus.declareHalt();
+        admitValidators(5);
+        for (uint32 id = 5; id < 9; ++id) {
+            VM.prank(account(id));
+            consensus.confirmPresence(id);
+        }
+        wait(14 days);
+        consensus.relaunch();
+        gone = 0;
+        postMessages();
+    }
+
+    function _repair(address target, bytes memory fault, bytes memory fix, uint256 delay) private {
+        bytes32 state = _stateOfProxies();
+        assertTrue(tryAs(address(admin), target, fault), "the fault is installed");
+        uint64 id = propose(target, fix);
+        castVotes(VALIDATORS, 0, 3, APPROVE);
+        if (target != address(attesters)) castVotes(ATTESTERS, 0, THRESHOLD, APPROVE);
+        pass(delay);
+        admin.execute(id);
+        assertEq(_stateOfProxies(), state, "a repair keeps the state");
+    }
+
+    function _stateOfProxies() private view returns (bytes32 hash) {
+        hash = keccak256(abi.encode(address(bridge).balance, bridge.sentHash(bridge.sent()), bridge.endsAt()));
+        hash = keccak256(abi.encode(hash, bridge.struckAt(), bridge.hasEnded(), bridge.otherChainId()));
+        return keccak256(abi.encode(hash, bridge.exit().stateRoot(), tokenBridge.tokenGate(), attesters.committee()));
+    }
+
+    /// @dev All parties become honest. Returns false if no healthy chain can follow this history.
+    function _makePeace() private returns (bool) {
+        resume();
+        if (isChainLost || bridge.hasEnded()) return false;
+        (hostile, gone) = (0, 0);
+        consensus.unpause(3);
+        tryAs(address(this), address(admin), abi.encodeCall(admin.withdraw, (admin.proposalCount())));
+        return true;
+    }
+
+    function _withdrawInOneDelay() private {
+        postMessages();
+        withdrawAll();
+        wait(DAY);
+        claimAll();
+        assertTrue(arePaid(), "every holder is paid to the wei after one delay");
+    }
+
+    function _assertNothingIsStolen() private view {
+        assertEq(THIEF.balance, 0, "stolen ether");
+        assertEq(token.balanceOf(THIEF), 0, "stolen tokens");
+        assertTrue(address(bridge.coordinator()) == address(coordinator), "the bridge keeps its coordinator");
+    }
+
+    function _draw() private returns (uint256) {
+        return entropy = uint256(keccak256(abi.encode(entropy)));
     }
 }
