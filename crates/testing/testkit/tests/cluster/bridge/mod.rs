@@ -7,6 +7,7 @@ mod forgery;
 mod history;
 mod invariants;
 mod invented;
+mod repair;
 pub(crate) mod round_trip;
 mod tutorial;
 mod without_gate;
