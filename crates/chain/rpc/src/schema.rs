@@ -25,4 +25,15 @@ macro_rules! components {
     )*};
 }
 
-components!(Address, BatchHeader, Bytes, Hash, Header, Member, Object, SignedDecimal, Wei);
+components!(
+    Address,
+    BatchHeader,
+    Bytes,
+    Hash,
+    Header,
+    Member,
+    Object,
+    Quantity,
+    SignedDecimal,
+    Wei
+);

@@ -91,14 +91,19 @@ impl FraudWatch {
         }
     }
 
-    /// Publishes the times at which the bridge can end, move or change its verifier.
+    /// Publishes what stops the bridge, and when it can end or change.
     fn report_changes(&self, view: BridgeView, now: u64) {
-        let is_open = !view.is_closed();
+        let (metrics, is_open) = (&self.node.metrics, !view.is_closed());
+        metrics.bridge_unreadable.set_flag(view.error.is_some());
+        metrics.bridge_strike.set(view.struck_at.filter(|_| is_open).unwrap_or(0));
+        metrics.bridge_record_age.set(view.record_age(now).unwrap_or(0));
+        metrics.bridge_proposal.set(view.proposal.map_or(0, |it| it.id));
+        metrics.bridge_proposal_due.set(view.proposal.and_then(|it| it.due_at).unwrap_or(0));
         let guard = view.guard.filter(|_| is_open).unwrap_or_default();
         let ends_in = if guard.ends_at == 0 { 0.0 } else { guard.ends_at as f64 - now as f64 };
-        self.node.metrics.bridge_ends_in.set(ends_in);
-        self.node.metrics.bridge_verifier_change.set(guard.verifier_changes_at);
-        self.node.metrics.bridge_successor.set(guard.moves_at);
+        metrics.bridge_ends_in.set(ends_in);
+        metrics.bridge_verifier_change.set(guard.verifier_changes_at);
+        metrics.bridge_successor.set(guard.moves_at);
     }
 
     async fn compare(

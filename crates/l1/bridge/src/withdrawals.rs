@@ -1,9 +1,10 @@
 //! Reads the gate's outgoing messages from receipts, and stores them before the receipts are pruned.
 
+use alloy::sol_types::SolEvent as _;
 use alloy_primitives::U256;
-use ande_contracts::AndeGate::{self, Message};
+use ande_contracts::AndeGate::{self, Message, SentBack};
 use ande_execution::{CallError, EvmReader, GATE, ReadError};
-use ande_l1::{find_withdrawal, store_withdrawal, stored_withdrawal};
+use ande_l1::{find_withdrawal, store_return, store_withdrawal, stored_withdrawal};
 use ande_store::Store;
 
 use crate::error::BridgeError;
@@ -20,7 +21,8 @@ pub async fn read_withdrawal(
     if let Some(message) = stored_withdrawal(store, number).await? {
         return Ok(Some(message));
     }
-    Ok(block_of(evm, number)?.map_or(Ok(None), |block| read(evm, block, number))?)
+    let sent = block_of(evm, number)?.map_or(Ok(None), |block| read(evm, block, number))?;
+    Ok(sent.map(|(message, _)| message))
 }
 
 /// Returns the block that sent a message, or `None` if the message has not been sent.
@@ -32,14 +34,22 @@ fn block_of(evm: &EvmReader, number: u64) -> Result<Option<u64>, CallError> {
     evm.ask_gate(head, &AndeGate::sentInCall(U256::from(number))).map(Some)
 }
 
-/// Returns a message of a block, or `None` if the node lacks that block's receipts.
-fn read(evm: &EvmReader, block: u64, number: u64) -> Result<Option<Message>, CallError> {
+/// Returns a message of a block, or `None` if the node lacks that block's receipts. A message that
+/// returns a rejected deposit comes with the event that says so.
+fn read(
+    evm: &EvmReader,
+    block: u64,
+    number: u64,
+) -> Result<Option<(Message, Option<SentBack>)>, CallError> {
     let receipts = match evm.receipts(block) {
         Err(ReadError::NoRecord { .. }) => None,
         receipts => receipts?,
     };
     let logs = receipts.iter().flat_map(|all| &all.receipts).flat_map(|one| &one.receipt.logs);
-    Ok(find_withdrawal(logs.filter(|log| log.address == GATE).map(|log| &log.data), number))
+    let logs = logs.filter(|log| log.address == GATE).map(|log| &log.data);
+    let mut returns = logs.clone().filter_map(|log| SentBack::decode_log_data(log).ok());
+    let returned = returns.find(|event| event.withdrawal == number);
+    Ok(find_withdrawal(logs, number).map(|message| (message, returned)))
 }
 
 /// Stores the messages from number `next` on that were sent before block `below`. Returns the
@@ -59,7 +69,12 @@ pub(crate) async fn store_before(
         let found = found.await.map_err(|_| BridgeError::Task("reading a withdrawal"))?;
         match found? {
             None => return Ok(next),
-            Some(Some(message)) => store_withdrawal(store, &message).await?,
+            Some(Some((message, returned))) => {
+                store_withdrawal(store, &message).await?;
+                if let Some(event) = returned {
+                    store_return(store, &event).await?;
+                }
+            }
             // The node began with state sync after this message.
             Some(None) => {}
         }

@@ -140,5 +140,7 @@ pub use tx::{
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};
-pub use withdrawal_log::{find_withdrawal, store_withdrawal, stored_withdrawal};
+pub use withdrawal_log::{
+    find_withdrawal, store_return, store_withdrawal, stored_return, stored_withdrawal,
+};
 pub use withdrawal_roots::{BridgeGuard, BridgeView};

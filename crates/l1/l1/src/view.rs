@@ -112,7 +112,9 @@ impl L1View {
     /// The bridge, while it takes records and deposits.
     #[must_use]
     pub fn open_bridge(&self) -> Option<&BridgeView> {
-        self.bridge.as_ref().filter(|bridge| bridge.is_open(self.latest_time))
+        let bridge = self.bridge.as_ref().filter(|it| !it.is_closed() && it.error.is_none())?;
+        let is_stopped = bridge.struck_at.is_some() || self.latest_time < bridge.paused_until;
+        (!is_stopped && bridge.follows(self.coordinators.present())).then_some(bridge)
     }
 
     /// Returns why the end of the bridge makes nodes reject transactions, if it does.

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Drops the blocks after `to` from a stopped node, and pins the node to that block. A node can
-/// prove only its latest states, and the users of a bridge need those proofs two months later.
+/// prove only its latest states, and the users of a bridge need those proofs months later.
 /// `force` rewinds although the fraud log is empty.
 ///
 /// # Errors

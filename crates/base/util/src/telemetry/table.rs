@@ -351,10 +351,22 @@ metrics! {
     bridge_ends_in: FloatGauge = "ande_bridge_ends_in_seconds", "seconds",
         "L1 time until anyone can end the bridge, negative if that is possible now, or 0 if the \
          bridge is unused, closed or has no exit";
+    bridge_record_age: Gauge = "ande_bridge_record_age_seconds", "seconds",
+        "L1 time that counts towards the end of the bridge, or 0 if the bridge is unused, closed or \
+         has no exit; from 21 days on, nodes reject transactions";
+    bridge_strike: Gauge = "ande_bridge_strike_timestamp_seconds", "seconds",
+        "Time of the guardian's strike while it holds, or 0";
+    bridge_unreadable: Gauge = "ande_bridge_unreadable", "flag",
+        "1 if L1 responds but the bridge or its admin cannot be read, as after a faulty upgrade";
+    bridge_proposal: Gauge = "ande_bridge_open_proposal", "number",
+        "Number of the owner's open proposal, or 0 if there is none";
+    bridge_proposal_due: Gauge = "ande_bridge_proposal_due_timestamp_seconds", "seconds",
+        "Time from which the open proposal can be executed, or 0 while its approvals do not suffice";
     bridge_verifier_change: Gauge = "ande_bridge_verifier_change_timestamp_seconds", "seconds",
-        "Time at which the bridge's pending verifier takes effect, or 0 if there is none";
+        "Time at which a bridge without proposals gets its pending verifier, or 0 if there is none";
     bridge_successor: Gauge = "ande_bridge_successor_timestamp_seconds", "seconds",
-        "Time from which the bridge's pending successor may take over, or 0 if there is none";
+        "Time from which the successor of a bridge without proposals may take over, or 0 if there \
+         is none";
     bridge_attester_up: GaugeFamily<AttesterLabels> = "ande_bridge_attester_up", "flag",
         "1 if the attester signed the settled batch that this validator last requested";
     bridge_attester_disagrees: GaugeFamily<AttesterLabels> = "ande_bridge_attester_disagrees", "flag",

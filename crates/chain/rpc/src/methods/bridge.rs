@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy::sol_types::SolCall as _;
-use alloy_primitives::{Address, Bytes, U256};
+use alloy_primitives::{Address, Bytes, U64, U256};
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::{EvmReader, GATE};
 use ande_l1::{
@@ -11,7 +11,7 @@ use ande_l1::{
 };
 use ande_store::{Store, StoreError};
 
-use super::{ande::MAX_STORED, args::Args, forced};
+use super::{ande::MAX_STORED, args::Args, forced, returned_deposit::returned_as};
 use crate::{
     RpcError,
     chain::receipts_of,
@@ -42,15 +42,20 @@ pub(crate) async fn get_deposit(
     }
     let Some((entry, message)) = find_entry(&context, number).await? else { return Ok(None) };
     let arrived = forced::entry(&context, entry).await?.filter(|it| it.block_number.is_some());
-    let waiting = AndeGate::waitingCall { number };
-    let waits =
-        context.read(move |evm| Ok(!evm.ask_gate(evm.head().number, &waiting)?.is_zero())).await?;
+    let block_number = arrived.as_ref().and_then(|it| it.block_number);
+    let (waiting, latest) = (AndeGate::waitingCall { number }, context.heads().latest.0);
+    let waits = context.read(move |evm| Ok(!evm.ask_gate(latest, &waiting)?.is_zero())).await?;
     let AndeGate::Message { from, to, amount, payload, .. } = message.clone();
+    let returned = match block_number.filter(|_| !waits && !amount.is_zero()) {
+        Some(block) => returned_as(&context, number, block.0, latest).await?,
+        None => None,
+    };
     Ok(Some(DepositView {
         message: MessageView { number, from, to, amount, payload },
         entry,
-        block_number: arrived.as_ref().and_then(|it| it.block_number),
-        delivered: arrived.is_some() && !waits,
+        block_number,
+        delivered: arrived.is_some() && !waits && returned.is_none(),
+        returned_as: returned.map(U64::from),
         tx_hash: arrived.map(|it| it.tx_hash),
         retry: waits.then(|| AndeGate::retryCall { message }.abi_encode().into()),
     }))
@@ -105,7 +110,7 @@ pub(crate) async fn get_message_proof(
 
 /// The `record` call for a batch that ends after block `after` and that needs no `attest` call first.
 async fn recordable(store: &Store, l1: &L1View, after: u64) -> Result<Option<Bytes>, StoreError> {
-    let Some(bridge) = l1.bridge.as_ref().filter(|it| !it.is_closed()) else { return Ok(None) };
+    let Some(bridge) = l1.open_bridge() else { return Ok(None) };
     let index = match &bridge.guard {
         None => l1.last_accepted_batch(store).await?,
         // Only the verifier knows whether it has its evidence.

@@ -22,6 +22,7 @@ mod openrpc;
 mod ots;
 mod ots_search;
 mod receipts;
+mod returned_deposit;
 mod state;
 mod submit;
 mod subscriptions;

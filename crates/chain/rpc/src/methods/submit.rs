@@ -4,6 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::SubmitError;
+use ande_l1::BridgeStall;
 use ande_primitives::MAX_TRANSACTION_BYTES;
 use tokio::{
     sync::broadcast::error::RecvError,
@@ -31,7 +32,22 @@ async fn take(context: &Context, raw: Bytes) -> Result<B256, RpcError> {
             raw.len()
         )));
     }
+    // A follower that relayed the transaction could not tell its client this reason.
+    let stall = context.services.l1.borrow().bridge_stall();
+    if let Some(stall) = stall {
+        return counted(context, Err(refusal(stall)));
+    }
     counted(context, context.services.ingress.submit(raw.0).await)
+}
+
+fn refusal(stall: BridgeStall) -> SubmitError {
+    let remedy = match stall {
+        BridgeStall::Overdue { .. } => {
+            "send the transaction again when the bridge has a recent record, or force it through L1"
+        }
+        BridgeStall::Ended { .. } => "leave with `ande bridge exit`",
+    };
+    SubmitError::Unavailable(format!("{stall}; {remedy}"))
 }
 
 /// Counts what the pool has said of a transaction.

@@ -35,7 +35,8 @@ pub(super) struct TransactionBatch<'a> {
 impl<'a> TransactionBatch<'a> {
     /// None for another batch, and where a call of it may be refused. `own` bounds its client.
     pub(super) fn detect(batch: &'a Batch<'_>, all: &'a Calls, own: &'a Semaphore) -> Option<Self> {
-        if !all.methods.contains(SEND) || all.forbids(SEND) {
+        let is_stalled = all.context.services.l1.borrow().bridge_stall().is_some();
+        if !all.methods.contains(SEND) || all.forbids(SEND) || is_stalled {
             return None;
         }
         let ingress = all.context.services.ingress.lists()?;

@@ -1,6 +1,6 @@
 //! Messages of the bridge.
 
-use alloy_primitives::{Address, B256, Bytes, U256};
+use alloy_primitives::{Address, B256, Bytes, U64, U256};
 use ande_primitives::Height;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -35,8 +35,13 @@ pub(crate) struct DepositView {
     /// The hash of the deposit transaction.
     #[schemars(with = "Option<schema::Hash>")]
     pub(crate) tx_hash: Option<B256>,
+    /// Whether the recipient has accepted the message.
     pub(crate) delivered: bool,
-    /// Calldata for the gate contract, if the recipient has not accepted the message.
+    /// The number of the withdrawal that returns the ether to its sender, if the recipient rejected it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<schema::Quantity>")]
+    pub(crate) returned_as: Option<U64>,
+    /// Calldata for the gate contract, while the message waits there because the recipient rejected it.
     #[schemars(with = "Option<schema::Bytes>")]
     pub(crate) retry: Option<Bytes>,
 }

@@ -3,6 +3,7 @@
 
 use ande_consensus_api::{EnginePhase, IngressClosed, View};
 use ande_execution::ClientHealth;
+use ande_l1::BridgeStall;
 use ande_primitives::EpochSet;
 use ande_signing::remote_signer::Role;
 use ande_store::StoreError;
@@ -120,7 +121,25 @@ pub(super) fn transactions(context: &Context, batch: Option<&str>, problems: &mu
         let what = "the mempool is full, and rejects transactions that cannot evict another";
         problems.add(Check::Mempool, what, "see docs/runbooks/AndeTransactionsStuck.md");
     }
-    let Some(closed) = services.ingress.closed() else { return };
+    if let Some(closed) = services.ingress.closed() {
+        ingress_closed(closed, batch, problems);
+    }
+    let stall = services.l1.borrow().bridge_stall();
+    if let Some(stall) = stall {
+        let remedy = match stall {
+            BridgeStall::Overdue { .. } => {
+                "restore the bridge's records; see docs/runbooks/AndeBridgeEndsSoon.md"
+            }
+            BridgeStall::Ended { .. } => {
+                "keep the node running for the holders' proofs; see docs/tutorials/bridge-exit.md"
+            }
+        };
+        let what = format!("this node rejects every transaction: {stall}");
+        problems.add(Check::Transactions, what, remedy);
+    }
+}
+
+fn ingress_closed(closed: IngressClosed, batch: Option<&str>, problems: &mut Problems) {
     let mut what = format!("this node rejects every transaction: {closed}");
     let remedy = match closed {
         IngressClosed::Unregistered => {

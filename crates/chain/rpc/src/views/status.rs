@@ -135,6 +135,7 @@ pub(crate) async fn status(context: &Context, audience: Audience) -> Value {
         "settlement": batches.settlement,
         "l1": l1(context),
     });
+    status["exitBlock"] = json!(exit_block(context));
     if audience == Audience::Operator {
         add_private(context, &view, &mut status);
     }
@@ -160,6 +161,11 @@ fn add_private(context: &Context, view: &View, status: &mut Value) {
         status["l1"]["error"] = json!(l1.error);
         status["l1"]["endpoints"] = json!(l1.endpoints);
     }
+}
+
+fn exit_block(context: &Context) -> Option<u64> {
+    let l1 = context.services.l1.borrow();
+    l1.bridge.as_ref()?.exit_block(l1.latest_time)
 }
 
 /// The remote signer; null without one.

@@ -4,12 +4,12 @@ use std::time::{Duration, Instant};
 
 use alloy_primitives::B256;
 use ande_consensus_api::{EnginePhase, IngressClosed, Successor, View};
-use ande_l1::{BatchTip, L1View};
+use ande_l1::{BatchTip, BridgeGuard, BridgeView, L1View};
 use ande_primitives::{EpochSet, Height, QuorumFraction};
 use ande_rpc::{Poster, RpcApis};
 use serde_json::{Value, json};
 
-use crate::fixture::{Node, hello, key, node_key, set};
+use crate::fixture::{Node, hello, key, node_key, set, transfer};
 
 async fn ready(node: &Node) -> (u16, u16, Value) {
     let lbz = node.get("/lbz").await.status().as_u16();
@@ -113,6 +113,37 @@ async fn a_node_that_rejects_every_transaction_is_not_ready_and_still_serves_rea
         assert_eq!((readyz, lbz), (503, 200), "{reason}");
         assert!(reason.starts_with("transactions") && reason.contains(words), "{reason}");
     }
+}
+
+#[tokio::test]
+async fn a_node_rejects_transactions_while_the_end_of_the_bridge_could_undo_them() {
+    const DAY: u64 = 86_400;
+    let mut node = Node::start().await;
+    node.block(vec![]).await;
+    let record = ande_contracts::AndeBridge::Record { height: 1, ..<_>::default() };
+    let bridge = BridgeView { records: vec![record], ..BridgeView::default() };
+    let set = |days: u64, ended| {
+        let ends_at = bridge.capabilities.ends_after();
+        let guard = Some(BridgeGuard { ended, ends_at, ..BridgeGuard::default() });
+        let bridge = Some(BridgeView { guard, ..bridge.clone() });
+        node.l1.send_modify(|l1| (l1.bridge, l1.latest_time) = (bridge, days * DAY));
+    };
+    let send = json!([transfer(1, 0)]);
+    for (days, ended, cause, remedy) in
+        [(22, false, "22 days old", "force it through L1"), (0, true, "has ended", "bridge exit")]
+    {
+        set(days, ended);
+        let error =
+            node.call("eth_sendRawTransaction", send.clone()).await.unwrap_err().to_string();
+        assert!(error.contains(cause) && error.contains(remedy), "{error}");
+        let (readyz, lbz, reason) = verdict(&node).await;
+        assert_eq!((readyz, lbz), (503, 200), "{reason}");
+        assert!(reason.starts_with("transactions") && reason.contains(cause), "{reason}");
+        assert_eq!(node.call("ande_status", json!([])).await.unwrap()["exitBlock"], 1);
+    }
+    set(21, false);
+    assert_eq!(verdict(&node).await.0, 200);
+    node.call("eth_sendRawTransaction", send).await.unwrap();
 }
 
 #[tokio::test]

@@ -89,6 +89,20 @@ async fn only_bridge_messages_become_deposit_transactions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_deposit_transaction_has_the_gas_to_send_rejected_ether_back() {
+    let (node, _dir) = node(Fork::Osaka).await;
+    // The gate itself accepts no ether.
+    let (to, amount) = (ande_execution::GATE, U256::from(7));
+    let message = AndeGate::Message { number: 0, from: NEWCOMER, to, amount, ..<_>::default() };
+    let raw = Bytes::from(AndeGate::deliverCall { message }.abi_encode());
+    final_on(&node, &queue_of([(BRIDGE, &raw)], now())).await;
+    assert_eq!(outcomes(&node.decide().await.block), [Included]);
+    let evm = node.evm.as_ref().unwrap();
+    assert_eq!(evm.ask_gate(1, &AndeGate::sentCall {}).unwrap(), 1);
+    assert_eq!(evm.ask_gate(1, &AndeGate::undeliveredCall {}).unwrap(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn proposers_cannot_leave_out_double_reorder_or_alter_a_message() {
     let ((a, _a), (b, _b)) = (node(Fork::Osaka).await, node(Fork::Osaka).await);
     let raws = [message(0, 7), message(1, 2)];

@@ -9,12 +9,15 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeAttesterLate",
         severity: Ticket,
-        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0",
+        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0 \
+               or count(max by (attester) (ande_bridge_attester_up)) - max(ande_bridge_attester_threshold) < 2",
         hold: "10m",
-        summary: "an attester's signatures have been missing or have not counted for ten minutes",
+        summary: "an attester's signatures are missing or do not count, or too few attesters are spare",
         meaning: "No monitored validator gets a valid signature from the attester in the label \
                   `attester`, or the key of the node in the label `instance` is not in the \
-                  bridge's committee. Withdrawals continue while enough other attesters sign.",
+                  bridge's committee. Without either label, the committee has fewer than two \
+                  members above its threshold, so two lost keys would stop withdrawals. \
+                  Withdrawals continue while enough attesters sign.",
         look: &[
             LOG,
             "grep 'committee' $LOG | tail -n 3",
@@ -23,11 +26,13 @@ pub(super) const ALERTS: &[Alert] = &[
         act: &[
             "Send the reason in the log to the attester's operator, who finds the remedies in \
              [Run an attester](../operators/attester.md#troubleshooting).",
-            "If the key is lost, the owner must name a new committee now, because that change takes \
-             60 days.",
+            "If the key is lost, the other attesters give its seat to a new key with `ande \
+             attester replace`, which takes effect at once.",
+            "If too few members are spare, the owner [proposes a larger \
+             committee](../chain-owners/repair.md) with `ande owner replace-attesters`.",
             "If your key is outside the committee, compare the address in the log with the \
-             committee, and correct `attester.key`. If the key belongs to a pending committee, \
-             silence the alert until that committee takes effect.",
+             committee, and correct `attester.key`. If the key is about to get a seat, \
+             silence the alert until it has.",
         ],
         hides: &[],
         cases: &[
@@ -65,6 +70,13 @@ pub(super) const ALERTS: &[Alert] = &[
                 fires: &[&[("job", "sequencer"), ("instance", "node-2")]],
                 also: &[],
             },
+            Case {
+                set: &[("ande_bridge_attester_threshold", "4x60")],
+                down: &[],
+                at: "12m",
+                fires: &[&[]],
+                also: &[],
+            },
         ],
     },
     Alert {
@@ -81,8 +93,8 @@ pub(super) const ALERTS: &[Alert] = &[
              see AndeBridgeForged.",
             "Otherwise ask the attester's operator to compare its version, genesis and `[batcher]` \
              settings with the validators'.",
-            "If the attester has signed a false root, treat its key as compromised: the owner must \
-             name a new committee.",
+            "If the attester has signed a false root, treat its key as compromised: the other \
+             attesters must take its seat away with `ande attester replace`.",
         ],
         hides: &[],
         cases: &[Case {

@@ -25,11 +25,11 @@ pub(super) const ALERTS: &[Alert] = &[
              catching up. That also raises the alert, which then clears once one node has caught \
              up.",
             "If the log says `forged root`, or a root stays unverified, that root was attested and \
-             recorded. The guardian must call `strike(batchIndex)` for the oldest such record \
-             before its delay ends, and again whenever somebody records it anew. If the \
-             bridge has neither attesters nor `strike`, its guardian must pause it.",
-            "Otherwise no forged root is recorded, and nothing needs to be paused. Keep the \
-             attesters running with their data, and do not restart the node.",
+             recorded. The guardian must run `ande bridge strike` before that record's delay ends. \
+             A bridge with a daily limit has no strike that holds, so its guardian must strike \
+             again whenever somebody records the root anew, or pause a bridge without attesters.",
+            "Otherwise no forged root is recorded, and no strike is needed. Keep the attesters \
+             running with their data, and do not restart the node.",
             "In both cases follow the [bridge incident procedure](../chain-owners/bridge-incident.md).",
         ],
         hides: &[],
@@ -45,19 +45,28 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeWithdrawalsWait",
         severity: Page,
         expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600 \
-               or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)",
+               or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold) \
+               or max(ande_bridge_strike_timestamp_seconds) > 0 \
+               or min(ande_bridge_unreadable and ande_l1_up == 1) > 0",
         hold: "10m",
         summary: "withdrawals wait because the bridge records no roots",
-        meaning: "Fewer attesters than the threshold sign, or withdrawals have waited three hours \
-                  for a root to be recorded on L1. The withdrawal delay starts only with that \
-                  record, and after 30 days without a record anyone can end the bridge.",
+        meaning: "The guardian's strike holds, fewer attesters than the threshold sign, no node can \
+                  read the bridge, or withdrawals have waited three hours for a root to be recorded \
+                  on L1. The withdrawal delay starts only with that record. After 21 days without \
+                  records nodes reject transactions, and later anyone can end the bridge.",
         look: &[
+            "ande doctor --config node.toml",
             "curl -s $OPS/status | jq .settlement",
             "grep 'an attester does not sign' $LOG | tail -n 5",
             "promtool query instant $PROM 'max by (attester) (ande_bridge_attester_up)'",
         ],
         act: &[
-            "Run `ande bridge status` to see whether the bridge is paused.",
+            "If `ande doctor` reports a strike, ask the guardian for the reason, and follow the \
+             [bridge incident procedure](../chain-owners/bridge-incident.md). Records and deposits \
+             resume after `ande bridge lift`. `ande bridge status` shows a pause.",
+            "If it cannot read the bridge after an upgrade, or the bridge does not use the present \
+             coordinator, the owner must [propose a repair](../chain-owners/repair.md). Blocks and \
+             batches continue meanwhile.",
             "If batches are not being accepted, see AndeBatchLag.",
             "If an attester disagrees, see AndeAttesterDisagrees first.",
             "If no attester can be reached, check the validators' outgoing HTTP connections.",
@@ -78,7 +87,21 @@ pub(super) const ALERTS: &[Alert] = &[
                 also: &[],
             },
             Case {
-                set: &[("ande_bridge_attester_threshold", "4x60")],
+                set: &[("ande_bridge_attester_threshold", "6x60")],
+                down: &[],
+                at: "12m",
+                fires: &[&[]],
+                also: &[],
+            },
+            Case {
+                set: &[("ande_bridge_strike_timestamp_seconds", "1800000000x60")],
+                down: &[],
+                at: "12m",
+                fires: &[&[]],
+                also: &[],
+            },
+            Case {
+                set: &[("ande_bridge_unreadable", "1x60")],
                 down: &[],
                 at: "12m",
                 fires: &[&[]],
@@ -89,24 +112,31 @@ pub(super) const ALERTS: &[Alert] = &[
     Alert {
         name: "AndeBridgeEndsSoon",
         severity: Page,
-        expr: "max(ande_bridge_ends_in_seconds != 0) < 20 * 86400",
+        expr: "max(ande_bridge_record_age_seconds) > 10 * 86400",
         hold: "5m",
-        summary: "anyone can end the bridge in less than 20 days unless a newer root is recorded",
-        meaning: "The block of the newest ready record is more than ten days old. At 30 days anyone \
-                  can end the bridge permanently. Holders then exit with their balances at that \
-                  block, and all later blocks are disregarded.",
+        summary: "the bridge's newest ready record is more than ten days old",
+        meaning: "At 21 days nodes reject every transaction that is not forced. At 90 days, or at 30 \
+                  if the bridge has a daily limit, anyone can end the bridge permanently. Holders \
+                  then exit with their balances at the exit block, and all later blocks are \
+                  disregarded.",
         look: &[
             "ande bridge status --node $RPC --l1-rpc $L1",
+            "curl -s $OPS/status | jq .exitBlock",
             "grep 'cannot record a root' $LOG | tail -n 3",
         ],
         act: &[
-            "Restore records: see AndeWithdrawalsWait. A new record counts only after the \
-             withdrawal delay, and not if the guardian strikes it.",
+            "Restore records: see AndeWithdrawalsWait. After an outage validators record two or \
+             more roots in a row. The alert clears, and nodes accept transactions again, when the \
+             withdrawal delay of the second has passed without a strike.",
+            "If the attesters are gone, the owner must [replace them](../chain-owners/repair.md) \
+             now, because that takes 14 days.",
+            "Tell exchanges that payments after the exit block [are at \
+             risk](../explanation/finality.md#the-end-of-the-bridge).",
             "If the chain cannot be recovered in time, tell users to prepare their exit.",
         ],
         hides: &[],
         cases: &[Case {
-            set: &[("ande_bridge_ends_in_seconds", "1700000x40")],
+            set: &[("ande_bridge_record_age_seconds", "870000x40")],
             down: &[],
             at: "7m",
             fires: &[&[]],
@@ -115,28 +145,49 @@ pub(super) const ALERTS: &[Alert] = &[
     },
     Alert {
         name: "AndeBridgeChangePending",
-        severity: Ticket,
-        expr: "max(ande_bridge_verifier_change_timestamp_seconds \
+        severity: Page,
+        expr: "count_values(\"proposal\", max(ande_bridge_open_proposal) > 0) \
+               or max(ande_bridge_verifier_change_timestamp_seconds \
                + ande_bridge_successor_timestamp_seconds) > 0",
         hold: "1m",
-        summary: "the owner has named a new verifier or a successor for the bridge",
-        meaning: "After 60 days without a pause, the new verifier decides which roots are true, or \
-                  the successor can take over all funds. A hostile contract in either role can \
-                  take everything that users have not withdrawn by then.",
-        look: &["ande bridge status --node $RPC --l1-rpc $L1"],
+        summary: "the owner has proposed a change of the bridge, which needs your review",
+        meaning: "A proposal can replace the bridge's code or its attesters, and so take all funds. \
+                  It takes effect after 2 days if the validators and the attesters approve, and \
+                  after 14 days if one of them approves and the other does not oppose. Silence \
+                  therefore counts as absence. The label `proposal` has its number. Without that \
+                  label, the owner of a bridge with a daily limit has named a verifier or a \
+                  successor, which takes effect after 60 days without a pause.",
+        look: &["ande doctor --config node.toml", "ande bridge status --node $RPC --l1-rpc $L1"],
         act: &[
-            "Confirm with the owner that the change is intended, and review the new contract.",
-            "Announce the change and its date, so that users who distrust it can withdraw.",
-            "The owner withdraws a change by calling `setVerifier` or `setSuccessor` with the zero \
-             address.",
+            "Read the calls with `ande proposal show`. Confirm them with the owner over another \
+             channel, and [review them](../chain-owners/repair.md).",
+            "If you cannot verify the proposal, run `ande proposal veto` today, with your \
+             validator's owner account or voting key, or with your attester key. A party opposes \
+             while more of it has vetoed than approved, and you can change your vote later. \
+             Otherwise run `ande proposal approve`.",
+            "Check that the other members of your party have seen the proposal. Announce it and \
+             its date, so that users who distrust it can withdraw.",
+            "After your vote, silence the alert only for this value of `proposal`, because the \
+             owner can replace the proposal, and votes do not carry over.",
+            "The owner takes a proposal back with `ande owner withdraw-proposal`, and a verifier or \
+             a successor by calling `setVerifier` or `setSuccessor` with the zero address.",
         ],
         hides: &[],
-        cases: &[Case {
-            set: &[("ande_bridge_successor_timestamp_seconds", "5184000x40")],
-            down: &[],
-            at: "5m",
-            fires: &[&[]],
-            also: &[],
-        }],
+        cases: &[
+            Case {
+                set: &[("ande_bridge_open_proposal", "3x40")],
+                down: &[],
+                at: "5m",
+                fires: &[&[("proposal", "3")]],
+                also: &[],
+            },
+            Case {
+                set: &[("ande_bridge_successor_timestamp_seconds", "5184000x40")],
+                down: &[],
+                at: "5m",
+                fires: &[&[]],
+                also: &[],
+            },
+        ],
     },
 ];

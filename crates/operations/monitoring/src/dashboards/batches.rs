@@ -188,6 +188,23 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     &[q("max(ande_bridge_unrecorded_age_seconds)", "oldest")],
                 ),
                 lines(
+                    "Age of the newest ready record (transactions stop at 21 days)",
+                    "s",
+                    &[q("max(ande_bridge_record_age_seconds)", "age")],
+                ),
+                lines(
+                    "Strike, proposal and faults",
+                    "none",
+                    &[
+                        q(
+                            "clamp_max(max(ande_bridge_strike_timestamp_seconds), 1)",
+                            "strike holds",
+                        ),
+                        q("max(ande_bridge_open_proposal)", "number of the open proposal"),
+                        q("sum(ande_bridge_unreadable)", "nodes that cannot read the bridge"),
+                    ],
+                ),
+                lines(
                     "Signs of forgery",
                     "none",
                     &[
@@ -223,6 +240,10 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                     "s",
                     &[
                         q("max(ande_bridge_ends_in_seconds)", "end"),
+                        q(
+                            "clamp_min(max(ande_bridge_proposal_due_timestamp_seconds) - time(), 0)",
+                            "proposal",
+                        ),
                         q(
                             "clamp_min(max(ande_bridge_verifier_change_timestamp_seconds) - time(), 0)",
                             "verifier",

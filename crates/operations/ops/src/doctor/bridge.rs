@@ -1,19 +1,22 @@
-//! Checks that the bridge can record roots: its attesters, the validator count and its end.
+//! Checks that the bridge can record roots, and reports a strike, an open proposal and a near end.
 
 use alloy::{eips::BlockId, primitives::Address};
 use ande_client::text::plain;
 use ande_config::{Genesis, NodeConfig};
-use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator};
-use ande_l1::{BridgeCapabilities, L1Client, L1Error};
+use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
+use ande_l1::{
+    AttesterCommittee, BridgeStall, BridgeView, L1Client, L1Error, OpenProposal,
+    is_development_chain_id,
+};
+use ande_primitives::forks::date;
 use futures::future::join_all;
 use serde_json::json;
 
 use super::finding::{Findings, whole};
 use crate::nodes::call_node;
 
-const DAY: u64 = 86_400;
-/// Remaining time at which the end of the bridge is near, as in the alert `AndeBridgeEndsSoon`.
-const END_IS_NEAR: u64 = 20 * DAY;
+/// Number of members that a committee on a public L1 must be able to lose.
+const SPARE_ATTESTERS: usize = 2;
 
 /// Checks the chain's bridge, if it has one. `attester` is this node's attester key.
 pub(super) async fn check(
@@ -41,36 +44,60 @@ async fn examine(
 ) -> Result<(), L1Error> {
     let (l1, at) = (&config.l1, BlockId::latest());
     let client = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
-    if !BridgeCapabilities::read(&client, bridge, at).await?.has_verifier() {
+    let view = BridgeView::read(&client, bridge, None, at).await?;
+    if view.guard.is_none() {
         findings.warning(
             "bridge-unprotected",
             "the bridge has no attesters and no exit, so a quorum can steal its funds unless the \
              guardian pauses in time, and a wrong successor can lock them permanently",
-            "never renounce ownership, name only AndeLastState as the successor, withdraw tokens \
-             only with `withdraw`, and move to a new chain: docs/operators/upgrading.md",
+            "never renounce ownership, name a successor only as the manual describes, withdraw \
+             tokens only with `withdraw`, and move to a new chain: docs/operators/upgrading.md",
         );
         membership(attester, &[], findings);
         return Ok(());
     }
-    let verifier = client.call(bridge, &AndeBridge::verifierCall {}, at).await?;
-    if client.call(bridge, &AndeBridge::hasMovedCall {}, at).await? {
+    if view.moved {
         findings.note("bridge-moved", "the bridge has handed over to its successor".to_owned());
         return Ok(());
     }
-    if client.call(bridge, &AndeBridge::hasEndedCall {}, at).await? {
-        findings.warning(
-            "bridge-ended",
-            "the bridge has ended permanently, so no deposit backs the ether on the rollup",
-            "tell holders to leave with `ande bridge exit`",
-        );
+    proposal(view.proposal, findings);
+    end(&view, client.latest_block().await?.timestamp, findings);
+    let coordinator = client.call(l1.consensus, &AndeConsensus::coordinatorCall {}, at).await?;
+    stoppages(&view, coordinator, findings);
+    if view.is_closed() || view.error.is_some() {
         return Ok(());
     }
-    let ends_at = client.call(bridge, &AndeBridge::endsAtCall {}, at).await?;
-    end(ends_at.saturating_to(), client.latest_block().await?.timestamp, findings);
+    if !view.capabilities.has_admin() {
+        validator_count(&client, l1.consensus, findings).await?;
+    }
+    let Some((_, committee)) = view.committee() else {
+        membership(attester, &[], findings);
+        return Ok(());
+    };
+    membership(attester, &committee.keys, findings);
+    if view.capabilities.has_admin() && !is_development_chain_id(l1.chain_id) {
+        spares(committee, findings);
+    }
+    let tip = client.call(coordinator, &AndeSequencerCoordinator::tipCall {}, at).await?;
+    let members = committee.keys.iter().zip(&committee.endpoints);
+    let problems = join_all(members.map(async |(key, endpoint)| {
+        let problem = probe(http, *key, endpoint, tip.batchIndex.max(1)).await.err()?;
+        Some(format!("{key} at {}: {problem}", plain(endpoint)))
+    }));
+    quorum(problems.await, committee.threshold, findings);
+    Ok(())
+}
 
-    let seated = client.call(l1.consensus, &AndeConsensus::getActiveValidatorsCountCall {}, at);
+/// A bridge without an admin records nothing while there are too few validators.
+async fn validator_count(
+    client: &L1Client,
+    consensus: Address,
+    findings: &mut Findings,
+) -> Result<(), L1Error> {
+    let at = BlockId::latest();
+    let seated = client.call(consensus, &AndeConsensus::getActiveValidatorsCountCall {}, at);
     let seated: u64 = seated.await?.saturating_to();
-    let least = client.call(l1.consensus, &AndeConsensus::configCall {}, at).await?.minValidators;
+    let least = client.call(consensus, &AndeConsensus::configCall {}, at).await?.minValidators;
     if seated < u64::from(least) {
         findings.warning(
             "bridge-validators",
@@ -81,24 +108,67 @@ async fn examine(
             "register more validators, or have the owner lower minValidators",
         );
     }
-
-    let committee = match client.call(verifier, &AndeAttesters::committeeCall {}, at).await {
-        // The verifier is not a committee.
-        Err(L1Error::Reverted(_)) => {
-            membership(attester, &[], findings);
-            return Ok(());
-        }
-        committee => committee?,
-    };
-    membership(attester, &committee.keys, findings);
-    let tip = client.call(l1.coordinator, &AndeSequencerCoordinator::tipCall {}, at).await?;
-    let members = committee.keys.iter().zip(&committee.endpoints);
-    let problems = join_all(members.map(async |(key, endpoint)| {
-        let problem = probe(http, *key, endpoint, tip.batchIndex.max(1)).await.err()?;
-        Some(format!("{key} at {}: {problem}", plain(endpoint)))
-    }));
-    quorum(problems.await, committee.threshold.saturating_to(), findings);
     Ok(())
+}
+
+fn proposal(open: Option<OpenProposal>, findings: &mut Findings) {
+    let Some(OpenProposal { id, proposed_at, due_at, .. }) = open else { return };
+    let outlook = due_at.map_or_else(
+        || "its approvals do not suffice yet".to_owned(),
+        |time| format!("anyone can execute it from {}", date(time)),
+    );
+    findings.warning(
+        "bridge-proposal",
+        format!("the owner's proposal {id} of {} is open, and {outlook}", date(proposed_at)),
+        "read it with `ande proposal show`, and vote with `ande proposal approve` or `ande \
+         proposal veto`: a party that stays silent for 14 days counts as absent",
+    );
+}
+
+/// Reports what stops records and deposits. `coordinator` is that of the consensus contract.
+fn stoppages(view: &BridgeView, coordinator: Address, findings: &mut Findings) {
+    if let Some(error) = &view.error {
+        findings.warning(
+            "bridge-unread",
+            format!("cannot read the bridge {}: {}", view.address, plain(error)),
+            "check the L1 endpoints; if an upgrade broke the bridge, the owner must propose \
+             another: docs/chain-owners/repair.md",
+        );
+    }
+    if view.is_closed() {
+        return;
+    }
+    if let Some(time) = view.struck_at {
+        findings.warning(
+            "bridge-struck",
+            format!("the guardian's strike of {} stops records and deposits", date(time)),
+            "once the incident is over, the guardian runs `ande bridge lift`: \
+             docs/chain-owners/bridge-incident.md",
+        );
+    }
+    if !view.follows(coordinator) {
+        findings.warning(
+            "bridge-coordinator",
+            format!(
+                "the bridge takes no new root and no deposit, because it does not use the present \
+                 coordinator {coordinator}"
+            ),
+            "the owner must propose the bridge's setCoordinator: docs/chain-owners/repair.md",
+        );
+    }
+}
+
+fn spares(committee: &AttesterCommittee, findings: &mut Findings) {
+    let (members, threshold) = (committee.keys.len(), committee.threshold);
+    if members < threshold.saturating_add(SPARE_ATTESTERS) {
+        findings.warning(
+            "attesters-no-spares",
+            format!(
+                "{threshold} of {members} attesters must sign, so two lost keys stop withdrawals"
+            ),
+            "the owner can propose a larger committee with `ande owner replace-attesters`",
+        );
+    }
 }
 
 /// Requests the attestation of a batch. An attester responds with null until the batch is settled.
@@ -143,31 +213,41 @@ fn membership(attester: Option<Address>, committee: &[Address], findings: &mut F
         findings.warning(
             "attester-not-member",
             format!("the attester key {key} is not in the bridge's committee"),
-            "correct attester.key, unless the key belongs to a committee whose notice is running",
+            "correct attester.key, unless the key is about to get a seat",
         );
     }
 }
 
-/// Warns if anyone can soon end the bridge. `ends_at` is 0 before the first deposit.
-fn end(ends_at: u64, now: u64, findings: &mut Findings) {
-    let when = match ends_at.saturating_sub(now) {
-        left if ends_at == 0 || left > END_IS_NEAR => return,
-        0 => "now".to_owned(),
-        left => format!("in {} days and {} hours", left / DAY, left % DAY / 3_600),
+/// Warns if the bridge has ended, or if its records are late.
+fn end(view: &BridgeView, now: u64, findings: &mut Findings) {
+    let effect = match view.stall(now) {
+        Some(stall @ BridgeStall::Ended { .. }) => {
+            return findings.warning(
+                "bridge-ended",
+                format!("nodes reject transactions, because {stall}"),
+                "tell holders to leave with `ande bridge exit`",
+            );
+        }
+        Some(stall) => format!("nodes reject transactions, because {stall}"),
+        None if view.is_late(now) => "the bridge has no recent ready record".to_owned(),
+        None => return,
     };
+    let ends_at = view.guard.as_ref().map_or(0, |guard| guard.ends_at);
     findings.warning(
         "bridge-end-near",
-        format!(
-            "anyone can end the bridge permanently {when}, because it has no recent ready root"
-        ),
-        "restore batch posting and the attesters, and end any pause, so that validators record a \
-         root",
+        format!("{effect}; anyone can end the bridge permanently from {}", date(ends_at)),
+        "restore batch posting and the attesters, and end any strike or pause, so that validators \
+         record roots: docs/runbooks/AndeBridgeEndsSoon.md",
     );
 }
 
 #[cfg(test)]
 mod tests {
+    use ande_l1::BridgeGuard;
+
     use super::*;
+
+    const DAY: u64 = 86_400;
 
     fn found(check: impl FnOnce(&mut Findings)) -> String {
         let mut findings = Findings::default();
@@ -177,11 +257,43 @@ mod tests {
     }
 
     #[test]
-    fn the_end_is_reported_only_when_it_is_near() {
-        let at = |ends_at| found(|findings| end(ends_at, 100 * DAY, findings));
-        assert_eq!((at(0), at(121 * DAY)), (String::new(), String::new()));
-        assert!(at(103 * DAY + 7_200).contains("in 3 days and 2 hours"));
-        assert!(at(99 * DAY).contains("permanently now"));
+    fn late_records_and_the_end_are_reported() {
+        let at = |days: u64, ended| {
+            let mut view = BridgeView { delay: DAY, ..BridgeView::default() };
+            let ends_at = view.capabilities.ends_after();
+            view.guard = Some(BridgeGuard { ended, ends_at, ..BridgeGuard::default() });
+            found(|findings| end(&view, days * DAY, findings))
+        };
+        assert_eq!(at(3, false), "");
+        assert!(at(5, false).starts_with("[bridge-end-near] the bridge has no recent"));
+        assert!(at(22, false).starts_with("[bridge-end-near] nodes reject transactions"));
+        assert!(at(0, true).starts_with("[bridge-ended] nodes reject transactions"));
+    }
+
+    #[test]
+    fn a_strike_a_replaced_coordinator_and_a_proposal_are_reported() {
+        let present = Address::repeat_byte(1);
+        let healthy = BridgeView { coordinator: Some(present), ..BridgeView::default() };
+        let of = |view: &BridgeView, coordinator| found(|it| stoppages(view, coordinator, it));
+        assert_eq!(of(&healthy, present), "");
+        assert!(of(&healthy, Address::ZERO).starts_with("[bridge-coordinator]"));
+        let struck = BridgeView { struck_at: Some(DAY), ..healthy };
+        assert!(of(&struck, present).contains("02 Jan 1970"));
+
+        let open = OpenProposal { id: 3, proposed_at: DAY, due_at: Some(15 * DAY), lapses_at: 0 };
+        let text = found(|findings| proposal(Some(open), findings));
+        assert!(text.contains("proposal 3") && text.contains("16 Jan 1970"), "{text}");
+    }
+
+    #[test]
+    fn a_committee_needs_two_spare_members() {
+        let of = |members, threshold| {
+            let keys = vec![Address::ZERO; members];
+            let committee = AttesterCommittee { keys, endpoints: Vec::new(), threshold };
+            found(|findings| spares(&committee, findings))
+        };
+        assert_eq!(of(5, 3), "");
+        assert!(of(4, 3).starts_with("[attesters-no-spares] 3 of 4"));
     }
 
     #[test]

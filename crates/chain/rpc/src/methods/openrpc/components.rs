@@ -50,6 +50,7 @@ pub(super) fn schemas() -> Value {
         "Hash": hex("32 bytes", "^0x[0-9a-fA-F]{64}$"),
         "Address": hex("20 bytes", "^0x[0-9a-fA-F]{40}$"),
         "Bytes": hex("Arbitrary bytes", "^0x([0-9a-fA-F]{2})*$"),
+        "Quantity": hex("A number in hexadecimal", "^0x[0-9a-f]+$"),
         "Wei": hex("An amount in wei", "^0x[0-9a-f]+$"),
         "SignedDecimal": hex("A signed decimal integer", "^-?[0-9]+$"),
         "Object": any(),
@@ -153,6 +154,7 @@ pub(super) fn schemas() -> Value {
             ("poster", component("Poster"), false),
             ("settlement", any(), true),
             ("l1", any(), true),
+            ("exitBlock", number(), false),
         ]),
     })
 }

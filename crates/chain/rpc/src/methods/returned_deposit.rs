@@ -1,0 +1,46 @@
+//! Finds the withdrawal with which the gate sent a rejected deposit back.
+//!
+//! That happens in the deposit transaction, or in any later block if the recipient used up the gas.
+
+use alloy::{rpc::types::Filter, sol_types::SolEvent as _};
+use alloy_primitives::{B256, U256};
+use ande_contracts::AndeGate::{Received, SentBack};
+use ande_execution::GATE;
+use ande_l1::stored_return;
+
+use super::log_search::find;
+use crate::{RpcError, chain::LogFilter, context::Context};
+
+/// Returns the withdrawal's number for a deposit that arrived in block `arrived_in`, and that no
+/// longer waits in block `latest`. Returns `None` if its recipient has the ether.
+pub(super) async fn returned_as(
+    context: &Context,
+    number: u64,
+    arrived_in: u64,
+    latest: u64,
+) -> Result<Option<u64>, RpcError> {
+    if let Some(receipts) = context.receipts_if_any(arrived_in).await? {
+        let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
+        for log in logs.filter(|log| log.address == GATE) {
+            if Received::decode_log(log).is_ok_and(|it| it.number == number && it.delivered) {
+                return Ok(None);
+            }
+            if let Some(event) = SentBack::decode_log(log).ok().filter(|it| it.number == number) {
+                return Ok(Some(event.withdrawal));
+            }
+        }
+    }
+    // A return is stored before its receipt is pruned, so reading in this order misses none.
+    let first = context.oldest_with_receipts().await?.max(arrived_in);
+    let stored = stored_return(&context.services.store, number).await?;
+    if stored.is_some() || first > latest {
+        return Ok(stored);
+    }
+    let filter = Filter::new()
+        .address(GATE)
+        .event_signature(SentBack::SIGNATURE_HASH)
+        .topic1(B256::from(U256::from(number)));
+    let found = find(context, &LogFilter { filter, positions: 2 }, first..=latest).await?;
+    let event = found.logs.first().and_then(|log| SentBack::decode_log_data(log.data()).ok());
+    Ok(event.map(|event| event.withdrawal))
+}
