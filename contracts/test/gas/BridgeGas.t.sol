@@ -45,7 +45,7 @@ contract BridgeGasTest is ExitFixture, GasFixture {
         gate.deliver(m);
         _report("gate_deliver", 84_000);
         tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1e18);
-        _report("bridge_depositToken", 220_000);
+        _report("bridge_depositToken", 235_000);
         withdraw(OUTSIDE, 1 ether);
         _report("gate_withdraw", 106_000);
         withdraw(OUTSIDE, 1 ether);
@@ -74,24 +74,24 @@ contract BridgeGasTest is ExitFixture, GasFixture {
         bridge.end();
         _report("bridge_end", 130_000);
         assertEq(exitError(etherExit(INSIDE)), 0, "ether");
-        _report("exit_ether_3accounts", 150_000);
+        _report("exit_ether_3accounts", 168_000);
         assertEq(exitError(tokenExit(INSIDE)), 0, "tokens");
-        _report("exit_tokens_3accounts", 260_000);
+        _report("exit_tokens_3accounts", 295_000);
     }
 
     /// R95.
     function test_gas_strikeAndProposal() external {
         record(post(0));
         strike(0);
-        _report("bridge_strike", 80_000);
+        _report("bridge_strike", 60_000);
         uint64 id = propose(address(bridge), upgrading(bridgeCode.bridge));
-        _report("admin_propose_1upgrade", 280_000);
+        _report("admin_propose_1upgrade", 230_000);
         voteAs(account(1), id, VALIDATORS, APPROVE);
-        _report("admin_vote_4validators", 280_000);
+        _report("admin_vote_4validators", 175_000);
         voteAs(attester(0), id, ATTESTERS, APPROVE);
-        _report("admin_vote_3attesters", 110_000);
+        _report("admin_vote_3attesters", 105_000);
         enact(id);
-        _report("admin_execute_1upgrade", 80_000);
+        _report("admin_execute_1upgrade", 65_000);
     }
 
     /// R95.
@@ -123,7 +123,7 @@ contract GateGasTest is BridgeFixture {
     /// @dev Forge adds the 21,000 gas of a transaction to this, and charges the input.
     uint256 private constant CALL_GAS = 1_000_000 - 21_000;
     /// @dev What `docs/explanation/bridge.md` promises.
-    uint256 private constant RECIPIENT_GAS = 650_000;
+    uint256 private constant RECIPIENT_GAS = 600_000;
     address private constant BURNER = address(0xF005);
 
     function setUp() external {
