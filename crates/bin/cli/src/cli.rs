@@ -9,11 +9,12 @@ use eyre::Result;
 
 use crate::{
     commands::{
-        BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs, DoctorArgs, DrainArgs,
-        EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs, InitCommand, KeysCommand, ManArgs,
-        MonitoringCommand, NetworkCommand, OwnerCommand, PauseArgs, PayloadsArgs, PoolCommand,
-        RestoreArgs, ScheduleArgs, SignerCommand, SnapshotCommand, StatusArgs, TransferArgs,
-        TxArgs, ValidatorCommand, VerifyL1Args, WhyStalledArgs,
+        AttesterCommand, BatchesArgs, BridgeArgs, ClusterCommand, ConfigCommand, DevnetArgs,
+        DoctorArgs, DrainArgs, EvidenceArgs, FeesArgs, HaproxyCommand, HealthcheckArgs,
+        InitCommand, KeysCommand, ManArgs, MonitoringCommand, NetworkCommand, OwnerCommand,
+        PauseArgs, PayloadsArgs, PoolCommand, ProposalCommand, RecoverCommand, RestoreArgs,
+        ScheduleArgs, SignerCommand, SnapshotCommand, StatusArgs, TransferArgs, TxArgs,
+        ValidatorCommand, VerifyL1Args, WhyStalledArgs,
     },
     deployment::ChainArgs,
     exit_codes::{BAD_NEWS, EXIT_CODES, FAILED},
@@ -69,7 +70,7 @@ enum Command {
         #[command(subcommand)]
         command: PoolCommand,
     },
-    /// Change parameters, validators and forks as the chain's owner
+    /// Change parameters, forks and the bridge as the chain's owner
     ///
     /// If the owner is a timelock, a subcommand schedules an operation, and `execute` runs it after
     /// the delay. Each subcommand simulates its calls as the owner first, and does nothing twice.
@@ -78,6 +79,34 @@ enum Command {
         chain: ChainArgs,
         #[command(subcommand)]
         command: OwnerCommand,
+    },
+    /// Read, approve, veto or execute a proposal to change the bridge
+    ///
+    /// The owner proposes, and the validators and the attesters vote. See
+    /// docs/chain-owners/repair.md.
+    Proposal {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: ProposalCommand,
+    },
+    /// Rotate an attester's key, or replace a member of the committee
+    Attester {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: AttesterCommand,
+    },
+    /// Escape censorship, or halt and relaunch a stalled chain
+    ///
+    /// Anyone can take these steps. With --dry-run, a subcommand needs no key and tells what the
+    /// step would undo. If the step is not possible yet, it tells from when and exits with 3. See
+    /// docs/chain-owners/halt-and-relaunch.md.
+    Recover {
+        #[command(flatten)]
+        chain: ChainArgs,
+        #[command(subcommand)]
+        command: RecoverCommand,
     },
     /// Show the proposer schedule
     Schedule {
@@ -243,6 +272,9 @@ fn run(cli: Cli) -> Result<()> {
             Command::Validator { chain, command } => command.run(&chain, output).await,
             Command::Pool { chain, command } => command.run(&chain, output).await,
             Command::Owner { chain, command } => Box::pin(command.run(&chain, output)).await,
+            Command::Proposal { chain, command } => Box::pin(command.run(&chain, output)).await,
+            Command::Attester { chain, command } => Box::pin(command.run(&chain, output)).await,
+            Command::Recover { chain, command } => Box::pin(command.run(&chain, output)).await,
             Command::Schedule { chain, args } => args.run(&chain, output).await,
             Command::Batches { chain, args } => args.run(&chain, output).await,
             Command::VerifyL1 { chain, args } => args.run(&chain, output).await,

@@ -12,10 +12,10 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Create a network", &["devnet", "network", "init"]),
     ("Set up a node", &["keys", "signer", "config", "doctor", "haproxy", "monitoring"]),
     ("Validators", &["validator", "pool", "schedule", "evidence", "cluster"]),
-    ("Govern a chain", &["owner"]),
+    ("Govern a chain", &["owner", "proposal", "attester"]),
     ("Inspect a chain", &["status", "why-stalled", "healthcheck", "tx", "batches", "fees"]),
     ("Operate running nodes", &["drain", "transfer", "pause", "resume"]),
-    ("State sync and recovery", &["snapshot", "restore", "verify-l1"]),
+    ("State sync and recovery", &["snapshot", "restore", "verify-l1", "recover"]),
     ("Use a chain", &["bridge", "payloads"]),
     ("Shell integration", &["completions", "man"]),
 ];

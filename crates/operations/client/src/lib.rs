@@ -2,11 +2,13 @@
 //!
 //! [`deployment`] connects to the consensus contract, and [`validators`] and [`events`] read it. A
 //! task describes each call as a [`send::Call`]. A [`sender::Sender`] simulates and sends that call,
-//! or collects it for a Safe or a hardware wallet. [`owner`], [`validator`], [`pool`], [`fee_fund`]
-//! and [`tx`] hold the tasks. Progress notes go to standard error, through [`text::note`].
+//! or collects it for a Safe or a hardware wallet. [`owner`], [`validator`], [`pool`], [`fee_fund`],
+//! [`proposal`], [`committee`], [`recovery`] and [`tx`] hold the tasks. Progress notes go to
+//! standard error, through [`text::note`].
 
 pub mod address;
 pub mod amount;
+pub mod committee;
 pub mod deployment;
 pub mod events;
 pub mod fee_fund;
@@ -16,6 +18,7 @@ pub mod pending_transaction;
 pub mod pool;
 pub mod proposal;
 pub mod provider;
+pub mod recovery;
 pub mod rpc;
 pub mod send;
 pub mod sender;

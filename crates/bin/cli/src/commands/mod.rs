@@ -1,5 +1,6 @@
 //! The subcommands, each in its own file or folder.
 
+mod attester;
 mod batches;
 mod bridge;
 mod cluster;
@@ -24,6 +25,8 @@ mod parties;
 mod pause;
 mod payloads;
 mod pool;
+mod proposal;
+mod recover;
 mod restore;
 mod schedule;
 mod signer;
@@ -37,11 +40,12 @@ mod why_stalled;
 pub(crate) use self::monitoring::MonitoringCommand;
 pub(crate) use self::owner::OwnerCommand;
 pub(crate) use self::{
-    batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand, config::ConfigCommand,
-    devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs, evidence::EvidenceArgs,
-    fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs, init::InitCommand,
-    keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs, network::NetworkCommand,
-    pause::PauseArgs, payloads::PayloadsArgs, pool::PoolCommand, restore::RestoreArgs,
+    attester::AttesterCommand, batches::BatchesArgs, bridge::BridgeArgs, cluster::ClusterCommand,
+    config::ConfigCommand, devnet::DevnetArgs, doctor::DoctorArgs, drain::DrainArgs,
+    evidence::EvidenceArgs, fees::FeesArgs, haproxy::HaproxyCommand, healthcheck::HealthcheckArgs,
+    init::InitCommand, keys::KeysCommand, leadership_transfer::TransferArgs, man::ManArgs,
+    network::NetworkCommand, pause::PauseArgs, payloads::PayloadsArgs, pool::PoolCommand,
+    proposal::ProposalCommand, recover::RecoverCommand, restore::RestoreArgs,
     schedule::ScheduleArgs, signer::SignerCommand, snapshot::SnapshotCommand, status::StatusArgs,
     tx::TxArgs, validator::ValidatorCommand, verify_l1::VerifyL1Args, why_stalled::WhyStalledArgs,
 };

@@ -15,6 +15,8 @@ mod offline;
 mod owner;
 mod pool;
 mod public_networks;
+mod recover;
+mod repair;
 mod safe;
 mod status;
 mod validator;

@@ -43,14 +43,14 @@ sol! {
 }
 
 /// A permissioned chain, and a directory with its `network.json`, `owner.key` and `any.key`.
-struct Chain {
-    l1: TestL1,
-    dir: TempDir,
-    key: TestValidator,
+pub struct Chain {
+    pub l1: TestL1,
+    pub dir: TempDir,
+    pub key: TestValidator,
 }
 
 impl Chain {
-    async fn start() -> Self {
+    pub async fn start() -> Self {
         let (l1, dir) = (TestL1::start(PLAN).await, tempfile::tempdir().unwrap());
         let consensus = AndeConsensus::new(l1.consensus, l1.bank());
         let mut config = consensus.config().call().await.unwrap();
@@ -67,7 +67,7 @@ impl Chain {
     }
 
     /// Registers the two validators that launch the chain. The bank must still be the owner.
-    async fn launch(&self) {
+    pub async fn launch(&self) {
         for validator in [1, 2].map(|number| TestValidator::new(number, "http://127.0.0.1:1")) {
             let consensus = AndeConsensus::new(self.l1.consensus, self.l1.bank());
             let allow = consensus.setAllowed(validator.key.address(), true);
@@ -76,7 +76,7 @@ impl Chain {
         }
     }
 
-    async fn hand_over(&self, owner: Address) {
+    pub async fn hand_over(&self, owner: Address) {
         let (consensus, bank) = (self.l1.consensus, self.l1.bank());
         let before = AndeConsensus::new(consensus, &bank).owner().call().await.unwrap();
         let transfer = AndeConsensus::transferOwnershipCall::from((owner,)).abi_encode();
@@ -90,7 +90,7 @@ impl Chain {
         }
     }
 
-    async fn give_to_timelock(&self, proposer: Address, executor: Address) -> Address {
+    pub async fn give_to_timelock(&self, proposer: Address, executor: Address) -> Address {
         let artifact = std::fs::read(repository_root().join(TIMELOCK)).unwrap();
         let artifact: Value = serde_json::from_slice(&artifact).unwrap();
         let code: Bytes = artifact["bytecode"].as_str().unwrap().parse().unwrap();
@@ -102,12 +102,16 @@ impl Chain {
         timelock
     }
 
-    async fn wait(&self) {
-        self.l1.rpc("evm_increaseTime", (DELAY,)).await;
+    pub async fn wait(&self) {
+        self.pass(DELAY).await;
+    }
+
+    pub async fn pass(&self, seconds: u64) {
+        self.l1.rpc("evm_increaseTime", (seconds,)).await;
         self.l1.mine(1).await;
     }
 
-    fn run(&self, line: &str) -> (bool, String, String) {
+    pub fn run(&self, line: &str) -> (bool, String, String) {
         let output = Command::new(env!("CARGO_BIN_EXE_ande"))
             .args(line.split_whitespace())
             .current_dir(self.dir.path())
@@ -120,21 +124,21 @@ impl Chain {
     }
 
     #[track_caller]
-    fn text(&self, line: &str) -> String {
+    pub fn text(&self, line: &str) -> String {
         let (ok, out, err) = self.run(line);
         assert!(ok, "{line}: {err}");
         out
     }
 
     #[track_caller]
-    fn owner(&self, words: &str) -> Value {
+    pub fn owner(&self, words: &str) -> Value {
         let out = self.text(&format!("owner {words} --network network.json --json"));
         serde_json::from_str(&out).unwrap()
     }
 
     /// Checks the state that a command reports, and the number of its transactions.
     #[track_caller]
-    fn expect(&self, words: &str, state: &str, steps: usize) -> Value {
+    pub fn expect(&self, words: &str, state: &str, steps: usize) -> Value {
         let done = self.owner(words);
         let found = (done["state"].as_str().unwrap(), done["steps"].as_array().unwrap().len());
         assert_eq!(found, (state, steps), "{words}: {done}");
@@ -142,7 +146,7 @@ impl Chain {
     }
 
     #[track_caller]
-    fn rejects(&self, words: &str, reason: &str) {
+    pub fn rejects(&self, words: &str, reason: &str) {
         let (ok, out, err) = self.run(&format!("owner {words} --network network.json"));
         assert!(!ok && err.contains(reason), "{words}: {out}{err}");
     }
@@ -154,9 +158,17 @@ impl Chain {
         parameters.find(|it| it["name"] == name).unwrap()["next"].clone()
     }
 
-    fn file(&self, name: &str) -> PathBuf {
+    pub fn file(&self, name: &str) -> PathBuf {
         self.dir.path().join(name)
     }
+}
+
+/// Returns the arguments of the `ande` commands that a page for chain owners shows.
+pub fn documented<const N: usize>(page: &str) -> [String; N] {
+    let page = repository_root().join("docs/chain-owners").join(page);
+    let page = std::fs::read_to_string(page).unwrap();
+    let lines = page.lines().filter_map(|line| line.trim().strip_prefix("ande "));
+    lines.map(str::to_owned).collect::<Vec<_>>().try_into().unwrap()
 }
 
 /// Writes the network file of a chain that is still at Prague.
@@ -187,10 +199,8 @@ async fn a_safe_governs_through_the_timelock_as_the_page_describes() {
     let safe = Safe::deploy(&chain.l1).await;
     let address = safe.contract.address().to_string();
     chain.give_to_timelock(*safe.contract.address(), Address::ZERO).await;
-    let page = repository_root().join("docs/chain-owners/owner-tasks.md");
-    let page = std::fs::read_to_string(page).unwrap().replace("$SAFE", &address);
-    let lines = page.lines().filter_map(|line| line.trim().strip_prefix("ande "));
-    let [set, show, execute, cancel] = lines.collect::<Vec<_>>()[..] else { panic!("{page}") };
+    let lines = documented::<4>("owner-tasks.md").map(|line| line.replace("$SAFE", &address));
+    let [set, show, execute, cancel] = lines.each_ref().map(String::as_str);
     let sign = async |name: &str| safe.execute(chain.file(name).to_str().unwrap()).await;
 
     let said = chain.text(&format!("{set} --json"));
@@ -231,6 +241,7 @@ async fn a_safe_governs_through_the_timelock_as_the_page_describes() {
     for (words, reason) in [
         ("set unbondingDelay=21d", "unbondingDelay must be from 28d to 60d"),
         ("set minStake=3000 haltTimeout=15d", "haltTimeout must be from 1h to 14d"),
+        (&format!("set slashSink={NEWCOMER}"), "the parameters are"),
         ("set quorum=1/2", "quorum must be 2/3"),
         ("set mode=standing", "mode must be"),
         ("set minValidators=3", "the bridge stops withdrawals"),

@@ -21,5 +21,5 @@ pub use self::{
     parameters::{Assignment, date, format_duration},
     pending::{cancel, execute},
     session::{Outcome, Session},
-    tasks::{open_registration, set, set_allowed, set_guardian},
+    tasks::{open_registration, set, set_allowed, set_cap, set_guardian},
 };

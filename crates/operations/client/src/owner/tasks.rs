@@ -1,13 +1,13 @@
-//! Turns the tasks on the consensus contract into changes.
+//! Turns the tasks on the consensus contract and the bridge into changes.
 
 use std::collections::BTreeSet;
 
 use alloy::primitives::{Address, U256};
-use ande_contracts::AndeConsensus;
+use ande_contracts::{AndeBridge, AndeConsensus};
 use eyre::{Result, ensure};
 
 use super::{change::Change, parameters::Assignment, session::Session};
-use crate::{send::Call, text::note};
+use crate::{proposal::Asset, send::Call, text::note};
 
 /// Returns the changes that set parameters, in the given order.
 pub async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
@@ -90,4 +90,24 @@ pub async fn set_guardian(session: &Session, guardian: Address) -> Result<Change
         call: Call::new(*consensus.address(), &AndeConsensus::setGuardianCall::from((guardian,))),
         is_in_effect: consensus.guardian().call().await? == guardian,
     })
+}
+
+/// Returns the change that sets the deposit cap of `token`, or of ether, to `amount` whole tokens.
+pub async fn set_cap(session: &Session, token: Option<Address>, amount: &str) -> Result<Change> {
+    let contracts = session.bridge()?;
+    let (bridge, asset) = (&contracts.bridge, Asset::read(contracts.l1(), token).await?);
+    let value = if amount == "0" { U256::ZERO } else { asset.parse(amount)? };
+    let present = match token {
+        Some(token) => {
+            // The zero address never has a token cap of its own.
+            ensure!(
+                bridge.tokenCap(Address::ZERO).call().await?.is_zero(),
+                "this bridge was deployed without caps for tokens, so it accepts any amount of them"
+            );
+            bridge.tokenCap(token).call().await?
+        }
+        None => bridge.cap().call().await?,
+    };
+    let call = AndeBridge::setCapCall { token: token.unwrap_or_default(), value };
+    Ok(Change { call: Call::new(*bridge.address(), &call), is_in_effect: present == value })
 }

@@ -1,17 +1,22 @@
 //! The proposals of the bridge's admin, with which the parties repair a bridge.
 //!
 //! [`BridgeContracts`] finds the admin and the contracts that it administers. The owner makes a
-//! proposal with [`propose`], directly or through its timelock. [`describe`] puts the calls of a
-//! proposal into words.
+//! proposal with [`propose`], directly or through its timelock. [`open_proposal`] reads it with its
+//! votes, and [`describe`] puts its calls into words. Validators and attesters [`vote`], and anyone
+//! can [`execute`] an approved proposal.
 
 mod asset;
 mod calls;
 mod contracts;
 mod owner;
+mod status;
+mod voting;
 
 pub(crate) use self::asset::Asset;
 pub use self::{
     calls::{DescribedCall, describe},
     contracts::{BridgeContracts, Part},
-    owner::propose,
+    owner::{propose, refund, replace_attesters, withdraw},
+    status::{Party, Proposal, Tally, Vote, Voter, open_proposal},
+    voting::{Ballot, Executed, Voted, execute, vote},
 };

@@ -22,6 +22,8 @@ pub struct Call {
     signature: Option<&'static str>,
     /// The gas limit, if it must not be estimated.
     gas: Option<u64>,
+    /// The gas that is added to the estimate.
+    pub(super) extra_gas: u64,
     /// The chain ID to sign for, if the endpoint must not choose it.
     chain_id: Option<u64>,
 }
@@ -34,7 +36,15 @@ impl Call {
 
     /// Describes a call whose calldata is already encoded.
     pub const fn raw(to: Address, input: Bytes) -> Self {
-        Self { to, input, value: U256::ZERO, signature: None, gas: None, chain_id: None }
+        Self {
+            to,
+            input,
+            value: U256::ZERO,
+            signature: None,
+            gas: None,
+            extra_gas: 0,
+            chain_id: None,
+        }
     }
 
     /// Sends `value` wei with the call.
@@ -45,6 +55,11 @@ impl Call {
     /// Sets the gas limit.
     pub fn gas(self, gas: u64) -> Self {
         Self { gas: Some(gas), ..self }
+    }
+
+    /// Adds gas to the estimate, for a call that does more if another one comes first in its block.
+    pub fn extra_gas(self, extra_gas: u64) -> Self {
+        Self { extra_gas, ..self }
     }
 
     /// Fixes the chain ID. A rollup node that claimed the ID of another chain would otherwise get a

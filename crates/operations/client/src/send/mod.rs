@@ -39,7 +39,8 @@ pub async fn send(
         let latest = chain.get_block(BlockId::latest()).await?;
         let spare = spare_gas(latest.is_some_and(|block| L1Block::from(block).is_amsterdam));
         let estimate = chain.estimate_gas(request.clone()).await;
-        request.gas = Some(estimate.map_err(|error| refused(error.into()))?.saturating_add(spare));
+        let estimate = estimate.map_err(|error| refused(error.into()))?;
+        request.gas = Some(estimate.saturating_add(spare).saturating_add(call.extra_gas));
     }
     let wallet = ProviderBuilder::default()
         .with_gas_estimation()

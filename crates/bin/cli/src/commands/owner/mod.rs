@@ -6,11 +6,13 @@ mod screen;
 use alloy::primitives::{Address, B256};
 use ande_client::{
     address::parse_address,
+    committee::Member,
     events::EventSearch,
     owner::{
         Assignment, Session, announce_fork, apply, cancel, cancel_fork, execute, open_registration,
-        overview, set, set_allowed, set_guardian,
+        overview, set, set_allowed, set_cap, set_guardian,
     },
+    proposal::{refund, replace_attesters, withdraw},
 };
 use clap::{Args, Subcommand};
 use eyre::{Result, ensure};
@@ -82,6 +84,59 @@ pub(crate) enum OwnerCommand {
     CancelFork {
         #[command(flatten)]
         contract: ForksContract,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Set the bridge's deposit cap for ether or a token. No cap limits withdrawals
+    #[command(after_help = "Examples:\n  \
+        ande owner cap 5000 --config node.toml --key owner.key\n  \
+        ande owner cap 250000 --token 0xA0b8... --config node.toml --key owner.key")]
+    Cap {
+        /// The most that the bridge may hold, in ether or whole tokens. 0 stops deposits
+        amount: String,
+        /// Address of the token on L1 [default: ether]
+        #[arg(long, value_name = "ADDRESS", value_parser = parse_account)]
+        token: Option<Address>,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Propose a new attester committee
+    ///
+    /// On a public L1 the committee needs two members more than its threshold.
+    #[command(after_help = "Example:\n  \
+        ande owner replace-attesters $MEMBERS --threshold 3 --config node.toml --key owner.key")]
+    ReplaceAttesters {
+        /// A member's address, and the URL that serves its `ande_getAttestation`
+        #[arg(value_name = "ADDRESS=URL", required = true, value_parser = Member::parse)]
+        members: Vec<Member>,
+        /// Number of members that must sign, which must be a majority
+        #[arg(long, value_name = "COUNT")]
+        threshold: usize,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Propose to pay out funds of an ended bridge that no proof assigns
+    #[command(after_help = "Example:\n  \
+        ande owner refund 12.5 --to 0x7099... --config node.toml --key owner.key")]
+    Refund {
+        /// The amount, in ether or whole tokens
+        amount: String,
+        /// The recipient on L1
+        #[arg(long, value_name = "ADDRESS", value_parser = parse_account)]
+        to: Address,
+        /// Address of the token on L1 [default: ether]
+        #[arg(long, value_name = "ADDRESS", value_parser = parse_account)]
+        token: Option<Address>,
+        #[command(flatten)]
+        account: Account,
+    },
+    /// Withdraw the open proposal
+    #[command(after_help = "Example:\n  \
+        ande owner withdraw-proposal 3 --config node.toml --key owner.key")]
+    WithdrawProposal {
+        /// Number of the proposal, as `ande proposal show` prints it
+        #[arg(value_name = "PROPOSAL")]
+        id: u64,
         #[command(flatten)]
         account: Account,
     },
@@ -186,6 +241,22 @@ impl OwnerCommand {
                 apply(vec![cancel_fork(&session, contract.forks, chain.genesis()?).await?], session)
                     .await
             }
+            Self::Cap { amount, token, account } => {
+                let session = bridge_session(chain, &account).await?;
+                apply(vec![set_cap(&session, token, &amount).await?], session).await
+            }
+            Self::ReplaceAttesters { members, threshold, account } => {
+                let session = bridge_session(chain, &account).await?;
+                apply(vec![replace_attesters(&session, members, threshold).await?], session).await
+            }
+            Self::Refund { amount, to, token, account } => {
+                let session = bridge_session(chain, &account).await?;
+                apply(vec![refund(&session, token, to, &amount).await?], session).await
+            }
+            Self::WithdrawProposal { id, account } => {
+                let session = bridge_session(chain, &account).await?;
+                apply(vec![withdraw(&session, id).await?], session).await
+            }
             Self::Execute(Selected { id, search, account }) => {
                 execute(open_to_decode(&account).await?, id, search.events()).await
             }
@@ -197,8 +268,8 @@ impl OwnerCommand {
     }
 }
 
-/// Opens the owner's session for a task on the bridge, such as `ande_client::proposal::propose`.
-pub(crate) async fn bridge_session(chain: &ChainArgs, account: &Account) -> Result<Session> {
+/// Opens the owner's session for a task on the bridge.
+async fn bridge_session(chain: &ChainArgs, account: &Account) -> Result<Session> {
     let (deployment, bridge) = open_bridge(chain).await?;
     Ok(Session::open(deployment, account.sender()?).await?.with_bridge(bridge))
 }

@@ -54,6 +54,9 @@ const ELSEWHERE: &[&str] = &[
     "docs/operators/kubernetes.md",
     // The `owner` tests of `ande-cli`
     "docs/chain-owners/owner-tasks.md",
+    // The `repair` and `recover` tests of `ande-cli`
+    "docs/chain-owners/repair.md",
+    "docs/chain-owners/halt-and-relaunch.md",
     // `imported_state` runs the commands of `ande`, with anvil in place of geth and reth.
     "docs/chain-owners/move-a-chain.md",
     // `pools`
