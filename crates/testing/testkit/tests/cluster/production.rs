@@ -34,7 +34,7 @@ async fn fails(dir: &Path, line: &str, words: &str) -> Result<()> {
 /// Returns a free port offset. The test of the ordinary devnet searches from the other end.
 fn free_offset() -> Result<u16> {
     let is_free = |offset: &u16| {
-        Ports::documented_with_attesters(4, 3, *offset)
+        Ports::documented_with_attesters(4, 5, *offset)
             .is_ok_and(|ports| ports.check_free().is_ok())
     };
     (1..15).rev().map(|hundreds| hundreds * 100).find(is_free).wrap_err("no free ports")

@@ -24,7 +24,7 @@ impl ApplyArgs {
         let applied = prepared.apply(|| self.payer.key()).await?;
         output.show(&applied, |applied| {
             let rows = applied.deployed.iter();
-            let rows: Vec<_> = rows.map(|(name, at)| vec![(*name).to_owned(), at.to_string()]).collect();
+            let rows: Vec<_> = rows.map(|(name, at)| vec![name.clone(), at.to_string()]).collect();
             format!(
                 "{}\nThe network is deployed, and the deployer has no power over it. Publish {}, {} \
                  and {JOURNAL_FILE}.\nThe chain launches when all {} validators have registered.\n",

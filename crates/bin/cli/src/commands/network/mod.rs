@@ -1,10 +1,11 @@
 //! `ande network`: the arguments and the output of the commands that launch a network from
-//! `network.toml`. [`ande_deploy::network`] does the work.
+//! `network.toml` and upgrade its bridge. [`ande_deploy`] does the work.
 
 mod apply;
 mod import;
 mod init;
 mod plan;
+mod upgrade;
 mod verify;
 
 use std::path::PathBuf;
@@ -14,7 +15,9 @@ use clap::{Args, Subcommand};
 use eyre::Result;
 use url::Url;
 
-use self::{apply::ApplyArgs, import::ImportArgs, init::InitArgs, verify::VerifyArgs};
+use self::{
+    apply::ApplyArgs, import::ImportArgs, init::InitArgs, upgrade::UpgradeArgs, verify::VerifyArgs,
+};
 use crate::output::Output;
 
 /// The subcommands of `ande network`.
@@ -27,7 +30,8 @@ pub(crate) enum NetworkCommand {
     Init(InitArgs),
     /// Check network.toml against L1, and show the transactions, the cost and whom users trust
     ///
-    /// The command sends nothing and needs no key.
+    /// The command sends nothing and needs no key. On a public L1 it also rejects unsafe values, such
+    /// as a guardian that is a single key.
     #[command(after_help = "Examples:\n  ande network plan --l1-rpc https://l1.example")]
     Plan(Target),
     /// Deploy the contracts, and write genesis.json and network.json
@@ -46,6 +50,16 @@ pub(crate) enum NetworkCommand {
         ande network verify --l1-rpc https://l1.example\n  \
         ande network verify --l1-rpc https://l1.example --explorer explorer")]
     Verify(VerifyArgs),
+    /// Move the bridge's contracts to the code of this release
+    ///
+    /// The command deploys the code that L1 lacks, and has the owner make one proposal that upgrades
+    /// every contract whose code differs. The validators and the attesters then vote on it. See
+    /// docs/chain-owners/repair.md.
+    #[command(after_help = "Examples:\n  \
+        ande network upgrade --config node.toml --dry-run\n  \
+        ande network upgrade --config node.toml --deploy-only --key any.key\n  \
+        ande network upgrade --config node.toml --from 0x3C44... --safe-batch upgrade.json")]
+    Upgrade(Box<UpgradeArgs>),
     /// Convert the state dump of an existing chain into the state file of a new one
     ///
     /// The command streams the dump, verifies its state root against the old chain's, and writes
@@ -74,6 +88,7 @@ impl NetworkCommand {
             Self::Init(args) => args.run(output),
             Self::Plan(target) => Box::pin(plan::run(&target, output)).await,
             Self::Apply(args) => Box::pin(args.run(output)).await,
+            Self::Upgrade(args) => Box::pin(args.run(output)).await,
             Self::Import(args) => args.run(output).await,
             Self::Verify(args) => Box::pin(args.run(output)).await,
         }

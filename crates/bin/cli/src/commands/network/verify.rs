@@ -35,7 +35,11 @@ impl VerifyArgs {
 fn text(verification: &Verification) -> String {
     let Verification { findings, transactions, contracts, genesis_hash } = verification;
     let mut text = String::new();
-    for (label, lines) in [("differs", &findings.differences), ("note", &findings.notes)] {
+    for (label, lines) in [
+        ("code", &findings.implementations),
+        ("differs", &findings.differences),
+        ("note", &findings.notes),
+    ] {
         for line in lines {
             let _ = writeln!(text, "{label}: {line}");
         }

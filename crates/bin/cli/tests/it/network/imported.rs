@@ -1,6 +1,6 @@
 //! A network that continues the state of another chain.
 
-use std::{fs, os::unix::fs::MetadataExt as _, process::Command};
+use std::{fs, os::unix::fs::MetadataExt as _};
 
 use alloy::{
     consensus::{TrieAccount, proofs::state_root_unhashed},
@@ -12,14 +12,6 @@ use serde_json::{Value, json};
 use tokio::net::TcpListener;
 
 use super::{L1, STEPS, Team, assert_contains};
-
-/// Runs `ande` in the team's directory, and returns its output or its error.
-fn ande(team: &Team, words: &[&str]) -> Result<String, String> {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
-    let output = command.args(words).current_dir(team.dir.path()).output().unwrap();
-    let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
-    if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node() {
@@ -39,7 +31,7 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
     team.edit(|document| document.retain(|section, _| !["bridge", "fees"].contains(&section)));
     let plan = team.deploy(&l1).await;
     assert_contains(&plan["trust"].to_string(), &["the network has no bridge"]);
-    assert_eq!(l1.nonce(team.deployer).await, STEPS - 3);
+    assert_eq!(l1.nonce(team.deployer).await, STEPS - 6);
     team.json(&["verify", "--l1-rpc", &l1.url()]);
     let network = team.network();
     let named = &network["genesis"]["config"]["importedState"];
@@ -53,7 +45,7 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
     tokio::spawn(axum::serve(listener, files).into_future());
     l1.rpc("anvil_mine", json!([70])).await;
     let join = |from: &str, dir| {
-        ande(&team, &["init", "follower", "--network", from, "--l1-rpc", &l1.url(), "--dir", dir])
+        team.ande(&["init", "follower", "--network", from, "--l1-rpc", &l1.url(), "--dir", dir])
     };
     let error = join(&format!("{server}/partial/network.json"), "none").unwrap_err();
     assert_contains(&error, &["cannot get the state file"]);
@@ -64,12 +56,11 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
         join(from, dir).unwrap();
         let mode = fs::metadata(team.path(&format!("{dir}/node.toml"))).unwrap().mode();
         assert_eq!(mode & 0o777, 0o600, "others can read the L1 endpoint's API key");
-        let verified =
-            ande(&team, &["verify-l1", "--json", "--config", &format!("{dir}/node.toml")]);
+        let verified = team.ande(&["verify-l1", "--json", "--config", &format!("{dir}/node.toml")]);
         let verified: Value = serde_json::from_str(&verified.unwrap()).unwrap();
         assert_eq!(verified["state_root"], named["genesisRoot"]);
     }
     fs::remove_file(team.path("copied/genesis.state")).unwrap();
-    let error = ande(&team, &["verify-l1", "--config", "copied/node.toml"]).unwrap_err();
+    let error = team.ande(&["verify-l1", "--config", "copied/node.toml"]).unwrap_err();
     assert_contains(&error, &["genesis.state does not exist"]);
 }

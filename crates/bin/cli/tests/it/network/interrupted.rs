@@ -121,7 +121,7 @@ async fn apply_continues_after_every_interruption_with_the_same_result() {
         assert!(!team.path("network.json").exists());
         if nonce == 7 {
             l1.set_balance(team.deployer, U256::from(1)).await;
-            assert_contains(&team.error("apply", &l1), &["9 of 17", "too little ether"]);
+            assert_contains(&team.error("apply", &l1), &["9 of 20", "too little ether"]);
             l1.set_balance(team.deployer, wei(100)).await;
 
             team.set("validators.min_stake", "999");
@@ -159,11 +159,11 @@ async fn a_stranger_who_deploys_contracts_during_the_launch_changes_nothing() {
         release.send(()).unwrap();
     }
     assert!(eventually("apply ends", async || apply.try_wait().unwrap()).await.success());
-    assert_eq!((front_run, &team.network()["genesis_hash"]), (4, &before["genesis_hash"]));
+    assert_eq!((front_run, &team.network()["genesis_hash"]), (7, &before["genesis_hash"]));
     let verified = team.json(&["verify", "--l1-rpc", &l1.url()]);
     assert_contains(&verified["notes"].to_string(), &["not in the genesis", "Permit2"]);
 
-    // A second network finds three shared contracts and the predeploys, and stakes the token of the first.
+    // A second network finds all shared contracts and the predeploys, and stakes the token of the first.
     let second = Team::ready();
     second.edit(|file| file["stake_token"].as_table_mut().unwrap().clear());
     second.set("stake_token.address", &team.network()["contracts"]["stake_token"].to_string());
@@ -172,7 +172,7 @@ async fn a_stranger_who_deploys_contracts_during_the_launch_changes_nothing() {
     second.set("validators.min_stake", "1000");
     let plan = second.deploy(&l1).await;
     let planned = plan["transactions"].as_array().unwrap();
-    assert_eq!(planned.iter().filter(|it| it["status"] == "exists").count(), 3);
+    assert_eq!(planned.iter().filter(|it| it["status"] == "exists").count(), 7);
     assert_eq!(l1.nonce(second.deployer).await, STEPS - 1);
     assert_eq!(plan["missing_predeploys"], json!([]));
     assert_eq!(second.json(&["verify", "--l1-rpc", &l1.url()])["notes"], json!([]));

@@ -2,6 +2,8 @@
 
 mod imported;
 mod interrupted;
+mod public_l1;
+mod upgrade;
 mod verify;
 mod wrong_values;
 
@@ -26,7 +28,7 @@ const GUARDIAN: Address = Address::repeat_byte(0x52);
 const TREASURY: Address = Address::repeat_byte(0x53);
 const ATTESTER: Address = Address::repeat_byte(0x54);
 /// The transactions of a network with a new token, a sponsor and the pool factory.
-const STEPS: u64 = 17;
+const STEPS: u64 = 20;
 
 /// Returns one more validator than the contract's profile needs for a launch.
 fn validators() -> [Address; 5] {
@@ -164,6 +166,21 @@ impl Team {
         Ran { code, out: text(output.stdout), err: text(output.stderr) }
     }
 
+    /// Runs any command of `ande` in the team's directory, and returns its output or its error.
+    fn ande(&self, words: &[&str]) -> Result<String, String> {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+        let output = command.args(words).current_dir(self.dir.path()).output().unwrap();
+        let text = |bytes: Vec<u8>| String::from_utf8(bytes).unwrap();
+        if output.status.success() { Ok(text(output.stdout)) } else { Err(text(output.stderr)) }
+    }
+
+    /// Runs `verify`, which must find differences, and returns its output.
+    fn differences(&self, l1: &L1) -> String {
+        let ran = self.run(&["verify", "--l1-rpc", &l1.url()]);
+        assert_eq!(ran.code, 3, "{ran:?}");
+        ran.out
+    }
+
     fn json(&self, words: &[&str]) -> Value {
         let ran = self.run(&[words, &["--json"]].concat());
         assert_eq!(ran.code, 0, "{words:?}: {}{}", ran.out, ran.err);
@@ -192,6 +209,17 @@ fn address(value: &Value) -> Address {
 
 fn amount(value: &Value) -> U256 {
     value.as_str().unwrap().parse().unwrap()
+}
+
+/// Requires exactly these problems. Each has a text that identifies its line, and its beginning.
+#[track_caller]
+fn assert_problems(team: &Team, error: &str, problems: &[(&str, &str)]) {
+    let file = team.read("network.toml");
+    for (place, problem) in problems {
+        let line = 1 + file.lines().position(|line| line.starts_with(place)).expect(place);
+        assert_contains(error, &[&format!("network.toml:{line}: {problem}")]);
+    }
+    assert_eq!(error.matches("  network.toml:").count(), problems.len(), "{error}");
 }
 
 #[track_caller]

@@ -9,12 +9,14 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_client::amount::wei;
-use ande_contracts::{AndeBridge, AndeConsensus, AndeSponsor, AndeToken};
+use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSponsor, AndeToken};
 use ande_devnet::repository_root;
 use ande_execution::EvmGenesis;
 use serde_json::{Value, json};
 
-use super::{L1, MULTISIG, STEPS, TREASURY, Team, address, assert_contains, validators};
+use super::{
+    ATTESTER, GUARDIAN, L1, MULTISIG, STEPS, TREASURY, Team, address, assert_contains, validators,
+};
 
 sol! {
     function grantRole(bytes32 role, address account);
@@ -26,35 +28,34 @@ sol! {
 
 const PUBLIC_FILES: [&str; 3] = ["network.toml", "network.json", "transactions.json"];
 
-/// Runs `verify`, which must find differences, and returns its output.
-fn differences(team: &Team, l1: &L1) -> String {
-    let ran = team.run(&["verify", "--l1-rpc", &l1.url()]);
-    assert_eq!(ran.code, 3, "{ran:?}");
-    ran.out
-}
-
-fn remove_optional_contracts(team: &Team) {
-    team.edit(|file| file.retain(|key, _| !["sponsor", "pools"].contains(&key)));
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn the_sponsor_and_the_pool_factory_are_optional() {
     let (plain, l1) = (Team::ready(), L1::start().await);
-    remove_optional_contracts(&plain);
+    plain.edit(|file| file.retain(|key, _| !["sponsor", "pools"].contains(&key)));
     plain.deploy(&l1).await;
     assert_eq!(l1.nonce(plain.deployer).await, STEPS - 2);
     assert_eq!(plain.network()["contracts"]["sponsor"], Value::Null);
     assert_eq!(plain.json(&["verify", "--l1-rpc", &l1.url()])["differences"], json!([]));
+}
 
-    // A deployment has both, although its file asks for neither.
-    let full = Team::ready();
-    full.deploy(&l1).await;
-    remove_optional_contracts(&full);
-    let verified = full.run(&["verify", "--l1-rpc", &l1.url()]);
-    assert_eq!(verified.code, 0, "{verified:?}");
-    assert_eq!((verified.out + &verified.err).matches("does not ask for").count(), 2);
-    full.json(&["apply", "--l1-rpc", &l1.url()]);
-    assert_eq!(l1.nonce(full.deployer).await, STEPS);
+#[tokio::test(flavor = "multi_thread")]
+async fn listed_tokens_get_their_caps_and_others_none() {
+    let (team, l1, six) = (Team::ready(), L1::start().await, Address::repeat_byte(6));
+    // This code returns 6 for every call.
+    l1.rpc("anvil_setCode", json!([six, "0x60065f5260205ff3"])).await;
+    let stake = team.deployer.create(0);
+    let caps = format!(
+        "[{{ address = '{six}', amount = '2.5', decimals = 6 }}, {{ address = '{stake}', amount = 9 }}]"
+    );
+    team.set("bridge.token_caps", &caps);
+    let plan = team.deploy(&l1).await;
+    assert_contains(&plan["trust"].to_string(), &[&format!("2.5 of the token {six}")]);
+    let bridge = AndeBridge::new(address(&team.network()["contracts"]["bridge"]), &l1.provider);
+    for (token, cap) in [(six, U256::from(2_500_000)), (stake, wei(9)), (TREASURY, U256::ZERO)] {
+        assert_eq!(bridge.tokenCap(token).call().await.unwrap(), cap);
+    }
+    let verified = team.json(&["verify", "--l1-rpc", &l1.url()]);
+    assert!(!verified["notes"].to_string().contains("deposit cap"), "{verified}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -64,7 +65,8 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     let (user, network) = (team.copy(&PUBLIC_FILES), team.network());
     let at = |name: &str| address(&network["contracts"][name]);
     let used = team.json(&["plan", "--l1-rpc", &l1.url()]);
-    for (planned, used) in (0..17).map(|it| (&plan["transactions"][it], &used["transactions"][it]))
+    for (planned, used) in
+        (0..STEPS as usize).map(|it| (&plan["transactions"][it], &used["transactions"][it]))
     {
         assert_eq!((&planned["gas"], &used["status"]), (&used["gas"], &json!("done")), "{planned}");
     }
@@ -105,26 +107,32 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     forged["contracts"]["bridge"] = json!(TREASURY);
     fs::write(changed.path("network.json"), forged.to_string()).unwrap();
     let expected = [
-        &format!("AndeBridge at {} has other code", at("bridge")),
+        "the withdrawal delay in seconds is 86400, expected 604800",
         &format!("AndeSponsor at {} has other code", at("sponsor")),
-        "transaction 10 (deploy AndeBridge",
+        "transaction 13 (deploy AndeBridgeProxy",
         "the parameter minStake is 1000000000000000000000, expected 500000000000000000000",
         &format!("network.json: genesis.alloc.{TREASURY} is"),
         "network.json: genesis.config.fees is",
         "network.json: contracts.bridge is",
+        "verify it with that release",
     ];
-    assert_contains(&differences(&changed, &l1), &expected);
+    assert_contains(&changed.differences(&l1), &expected);
 
     // The owner changes things, and one byte of a contract's part differs.
     let (timelock, stranger) = (at("timelock"), Address::repeat_byte(0x99));
     let set_param = (B256::right_padding_from(b"jailDuration"), U256::from(9));
     let pending = (stranger, U256::ZERO, Bytes::new(), B256::ZERO, B256::ZERO, wei(1));
     l1.send(MULTISIG, timelock, scheduleCall::new(pending).abi_encode()).await;
+    l1.send(GUARDIAN, at("bridge"), AndeBridge::strikeCall::new((0,)).abi_encode()).await;
+    let rotate = AndeAttesters::rotateCall::new((stranger, "http://b:1".to_owned()));
+    l1.send(ATTESTER, at("attesters"), rotate.abi_encode()).await;
+    let set_cap = |token| AndeBridge::setCapCall::new((token, wei(7))).abi_encode();
     for (to, input) in [
         (at("consensus"), AndeConsensus::setParamCall::new(set_param).abi_encode()),
         (at("consensus"), AndeConsensus::setGuardianCall::new((stranger,)).abi_encode()),
         (at("consensus"), AndeConsensus::setAllowedCall::new((stranger, true)).abi_encode()),
-        (at("bridge"), AndeBridge::setWeiPerTokenCall::new((U256::from(7),)).abi_encode()),
+        (at("bridge"), set_cap(Address::ZERO)),
+        (at("bridge"), set_cap(at("stake_token"))),
         (timelock, grantRoleCall::new((keccak256("PROPOSER_ROLE"), stranger)).abi_encode()),
     ] {
         l1.send(timelock, to, input).await;
@@ -133,18 +141,21 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     let mut code = l1.provider.get_code_at(governance).await.unwrap().to_vec();
     *code.last_mut().unwrap() ^= 1;
     l1.rpc("anvil_setCode", json!([governance, Bytes::from(code)])).await;
-    let found = differences(&user, &l1);
+    let found = user.differences(&l1);
     let expected = [
         "the parameter jailDuration becomes 9",
         &format!("the guardian is {stranger}"),
         &format!("{stranger} may register"),
-        "the deposit cap in wei per staked token is 7",
+        "note: the deposit cap is now 7 ether",
+        &format!("note: the deposit cap of the token {} is now 7", at("stake_token")),
+        &format!("note: the attester committee is now 1 of [{stranger}]"),
+        "note: the guardian's strike has stopped records and deposits since 20",
         &format!("{stranger} has the timelock's proposer role"),
         &format!("ConsensusGovernance at {governance} has other code"),
         "note: the owner has scheduled the operation",
     ];
     assert_contains(&found, &expected);
-    assert_eq!(found.matches("differs: ").count(), 6, "{found}");
+    assert_eq!(found.matches("differs: ").count(), 5, "{found}");
 }
 
 /// The hidden call changes nothing that `verify` could read afterwards.
@@ -159,8 +170,8 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
         let raw = honest.rpc("eth_getRawTransactionByHash", json!([signed["hash"]])).await;
         l1.rpc("eth_sendRawTransactionSync", json!([raw])).await;
     }
-    let unfinished = ["only 16 of 17", "can still act as the owner without delay"];
-    assert_contains(&differences(&team, &l1), &unfinished);
+    let unfinished = ["only 19 of 20", "can still act as the owner without delay"];
+    assert_contains(&team.differences(&l1), &unfinished);
 
     let contracts = &team.network()["contracts"];
     let (timelock, token) = (address(&contracts["timelock"]), address(&contracts["stake_token"]));
@@ -170,8 +181,8 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
     let last = honest.rpc("eth_getTransactionByHash", json!([last["hash"]])).await;
     let input: Bytes = last["input"].as_str().unwrap().parse().unwrap();
     l1.send(team.deployer, timelock, input.into()).await;
-    let found = differences(&team, &l1);
-    assert_contains(&found, &["transaction 17 (set the guardian"]);
+    let found = team.differences(&l1);
+    assert_contains(&found, &["transaction 20 (set the guardian"]);
     assert_eq!(found.matches("differs: ").count(), 1, "{found}");
 }
 
@@ -185,6 +196,9 @@ async fn check_explorer_files(user: &Team, l1: &L1) {
     user.json(&[&words[..], &["--openzeppelin", package.to_str().unwrap()]].concat());
 
     let contracts: Value = serde_json::from_str(&user.read("explorer/contracts.json")).unwrap();
+    let listed = contracts.to_string();
+    assert_contains(&listed, &[":AndeBridgeProxy", ":AndeAdmin", ":UpgradeableBeacon"]);
+    assert_eq!(listed.matches(":AndeProxy").count(), 2);
     let text = |key: &str| contracts[1][key].as_str().unwrap();
     let solc = || Command::new(root.join("tools/solc"));
     let version = solc().arg("--version").output().unwrap().stdout;

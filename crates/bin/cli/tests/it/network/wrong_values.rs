@@ -5,18 +5,9 @@ use std::fs;
 use ande_client::amount::wei;
 use serde_json::json;
 
-use super::{ATTESTER, GUARDIAN, L1, MULTISIG, Team, assert_contains, validators};
-
-/// Requires exactly these problems. Each has a text that identifies its line, and its beginning.
-#[track_caller]
-fn assert_problems(team: &Team, error: &str, problems: &[(&str, &str)]) {
-    let file = team.read("network.toml");
-    for (place, problem) in problems {
-        let line = 1 + file.lines().position(|line| line.starts_with(place)).expect(place);
-        assert_contains(error, &[&format!("network.toml:{line}: {problem}")]);
-    }
-    assert_eq!(error.matches("  network.toml:").count(), problems.len(), "{error}");
-}
+use super::{
+    ATTESTER, GUARDIAN, L1, MULTISIG, TREASURY, Team, assert_contains, assert_problems, validators,
+};
 
 #[tokio::test]
 async fn wrong_values_are_reported_together_and_nothing_is_sent() {
@@ -45,11 +36,21 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("owner.timelock_hours", "24"),
         ("owner.executors", &json!([alloy::primitives::Address::ZERO]).to_string()),
         ("validators.owners", &json!([one, two, two, team.deployer, mistyped]).to_string()),
-        ("validators.slash_sink", &json!(team.deployer.create(0)).to_string()),
+        ("validators.slash_sink", &json!(one).to_string()),
+        (
+            "stake_token.recipients",
+            &format!("[{{ address = '{}', amount = 1 }}]", team.deployer.create(0)),
+        ),
         ("validators.max", "4"),
         ("stake_token.per_validator", "999"),
         ("bridge.attesters", &attesters),
         ("bridge.threshold", "1"),
+        (
+            "bridge.token_caps",
+            &format!(
+                "[{{ address = '{two}', amount = '0.5', decimals = 0 }}, {{ address = '{two}', amount = 1 }}]"
+            ),
+        ),
         ("bridge.withdrawal_delay_seconds", "604801"),
         ("sponsor.delay_seconds", "59"),
         ("sponsor.max_fee_ether", "'0.00009'"),
@@ -67,7 +68,10 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("owners", "validators.owners[2] repeats validators.owners[1]"),
         ("owners", "validators.owners[3] must not be the deployer"),
         ("owners", "validators.owners[4] is invalid: the address checksum"),
-        ("slash_sink", "validators.slash_sink must not be one of the network's own contracts"),
+        ("slash_sink", "validators.slash_sink must be removed: slashed stake is always burnt"),
+        ("recipients", "stake_token.recipients[0].address must not be one of the network's own"),
+        ("token_caps", "bridge.token_caps[0].amount must be whole tokens above 0, with at most 0"),
+        ("token_caps", "bridge.token_caps[1].address repeats an earlier entry"),
         ("max =", "validators.max must be a whole number from 5 to 256"),
         ("per_validator", "stake_token.per_validator must be at least validators.min_stake"),
         ("{ address", "bridge.attesters[0].address is also owner.guardian"),
@@ -96,7 +100,10 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
     team.set("chain.windows_per_epoch", "2");
     team.edit(|file| file["stake_token"].as_table_mut().unwrap().clear());
     team.set("stake_token.address", &json!(ATTESTER).to_string());
+    let cap = |token| format!("{{ address = '{token}', amount = 1 }}");
+    team.set("bridge.token_caps", &format!("[{}, {}]", cap(TREASURY), cap(ATTESTER)));
     let unfit = [
+        ("token_caps", "bridge.token_caps[0].address is not a contract on L1"),
         ("proposers", "owner.proposers[0] is not a contract on L1"),
         ("attesters", "bridge.attesters[0].address is a contract"),
         ("windows_per_epoch", "chain.windows_per_epoch is too low"),
@@ -105,13 +112,19 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
     assert_problems(&team, &team.error("apply", &l1), &unfit);
     // This code returns 6 for every call.
     l1.rpc("anvil_setCode", json!([ATTESTER, "0x60065f5260205ff3"])).await;
-    assert_contains(&team.error("apply", &l1), &["has 6 decimals"]);
+    assert_contains(&team.error("apply", &l1), &["has 6 decimals", "set decimals = 6"]);
     assert_eq!(l1.nonce(team.deployer).await, 0);
 
     let as_notepad_saves = format!("\u{feff}{}", valid.replace('\n', "\r\n"));
     fs::write(team.path("network.toml"), as_notepad_saves).unwrap();
     let plan = team.run(&["plan", "--l1-rpc", &l1.url()]);
-    let shown = ["deploy AndeBridge", "cost ", "Attesters: 1 of 1", "accepts 1000 ether"];
+    let shown = [
+        "deploy AndeBridgeProxy",
+        "cost ",
+        "Attesters: 1 of 1",
+        "accepts 1000 ether",
+        "`ande owner cap`",
+    ];
     assert_contains(&format!("{}{}", plan.out, plan.err), &shown);
 
     fs::write(team.path("genesis.json"), "the team's own").unwrap();

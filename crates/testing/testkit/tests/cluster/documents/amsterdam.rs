@@ -38,6 +38,8 @@ const DEPLOY_PAGE: &str = "docs/chain-owners/deploy-contracts.md";
 /// The command that deploys the contracts of a test network.
 const DEPLOY: &str = "forge script script/Deploy.s.sol --broadcast --skip-simulation \
                       --rpc-url $ETH_RPC_URL --private-key $KEY";
+/// The genesis of L1 has a contract here, which passes as the guardian's multisig.
+const GUARDIAN: Address = Address::repeat_byte(0x52);
 /// Called by every block; they answer nothing here.
 const SYSTEM_CONTRACTS: [&str; 6] = [
     "000F3df6D732807Ef1319fB7B8bB8522d0Beac02",
@@ -55,6 +57,8 @@ fn settlement_genesis(bank: Address) -> Value {
         .collect();
     let factory = json!({"balance": "0x0", "code": CREATE2_FACTORY_CODE});
     alloc.insert(CREATE2_FACTORY.to_string(), factory);
+    let guardian = json!({"balance": "0x0", "code": B256::ZERO});
+    alloc.insert(GUARDIAN.to_string(), guardian);
     alloc.insert(bank.to_string(), json!({"balance": "0xd3c21bcecceda1000000"}));
     let blobs = json!({"target": 6, "max": 9, "baseFeeUpdateFraction": 5_007_716});
     json!({
@@ -208,8 +212,9 @@ async fn a_network_is_planned_deployed_and_verified_under_amsterdams_rules() -> 
         ("id", "0", L2_CHAIN_ID.to_string()),
         // Any contract passes as the multisig.
         ("proposers", "[]", json!([CREATE2_FACTORY]).to_string()),
-        ("guardian", "\"\"", json!(account(20)).to_string()),
+        ("guardian", "\"\"", json!(GUARDIAN).to_string()),
         ("owners", "[]", json!([21, 22, 23, 24].map(account)).to_string()),
+        ("recipients", "[]", format!("[{{ address = '{}', amount = 1000 }}]", account(20))),
         ("attesters", "[]", format!("[{}]", attesters.collect::<Vec<_>>().join(", "))),
     ] {
         text = text.replace(&format!("\n{key} = {old}"), &format!("\n{key} = {new}"));
