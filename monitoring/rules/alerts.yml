@@ -322,42 +322,42 @@ groups:
           description: "An accepted batch or a recorded withdrawal root does not match this chain, a block contains a deposit that was never made on L1 or omits a forced transaction that it consumed, or no monitored node has the block of a recorded root. The cause is a forgery by two thirds of the stake, or a bug. Attesters do not sign a forged root, so the bridge pays it only if their keys are compromised too."
           runbook: docs/runbooks/AndeBridgeForged.md
       - alert: AndeWithdrawalsWait
-        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600 or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold)"
+        expr: "max(ande_bridge_unrecorded_age_seconds) > 3 * 3600 or sum(max by (attester) (ande_bridge_attester_up)) < max(ande_bridge_attester_threshold) or max(ande_bridge_strike_timestamp_seconds) > 0 or min(ande_bridge_unreadable and ande_l1_up == 1) > 0"
         for: 10m
         labels:
           severity: page
         annotations:
           summary: "withdrawals wait because the bridge records no roots"
-          description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
+          description: "The guardian's strike holds, fewer attesters than the threshold sign, no node can read the bridge, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record. After 21 days without records nodes reject transactions, and later anyone can end the bridge."
           runbook: docs/runbooks/AndeWithdrawalsWait.md
       - alert: AndeBridgeEndsSoon
-        expr: "max(ande_bridge_ends_in_seconds != 0) < 20 * 86400"
+        expr: "max(ande_bridge_record_age_seconds) > 10 * 86400"
         for: 5m
         labels:
           severity: page
         annotations:
-          summary: "anyone can end the bridge in less than 20 days unless a newer root is recorded"
-          description: "The block of the newest ready record is more than ten days old. At 30 days anyone can end the bridge permanently. Holders then exit with their balances at that block, and all later blocks are disregarded."
+          summary: "the bridge's newest ready record is more than ten days old"
+          description: "At 21 days nodes reject every transaction that is not forced. At 90 days, or at 30 if the bridge has a daily limit, anyone can end the bridge permanently. Holders then exit with their balances at the exit block, and all later blocks are disregarded."
           runbook: docs/runbooks/AndeBridgeEndsSoon.md
       - alert: AndeBridgeChangePending
-        expr: "max(ande_bridge_verifier_change_timestamp_seconds + ande_bridge_successor_timestamp_seconds) > 0"
+        expr: "count_values(\"proposal\", max(ande_bridge_open_proposal) > 0) or max(ande_bridge_verifier_change_timestamp_seconds + ande_bridge_successor_timestamp_seconds) > 0"
         for: 1m
         labels:
-          severity: ticket
+          severity: page
         annotations:
-          summary: "the owner has named a new verifier or a successor for the bridge"
-          description: "After 60 days without a pause, the new verifier decides which roots are true, or the successor can take over all funds. A hostile contract in either role can take everything that users have not withdrawn by then."
+          summary: "the owner has proposed a change of the bridge, which needs your review"
+          description: "A proposal can replace the bridge's code or its attesters, and so take all funds. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
           runbook: docs/runbooks/AndeBridgeChangePending.md
   - name: ande-attesters
     rules:
       - alert: AndeAttesterLate
-        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0"
+        expr: "max by (attester) (ande_bridge_attester_up) == 0 or ande_attester_outside_committee > 0 or count(max by (attester) (ande_bridge_attester_up)) - max(ande_bridge_attester_threshold) < 2"
         for: 10m
         labels:
           severity: ticket
         annotations:
-          summary: "an attester's signatures have been missing or have not counted for ten minutes"
-          description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Withdrawals continue while enough other attesters sign."
+          summary: "an attester's signatures are missing or do not count, or too few attesters are spare"
+          description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Without either label, the committee has fewer than two members above its threshold, so two lost keys would stop withdrawals. Withdrawals continue while enough attesters sign."
           runbook: docs/runbooks/AndeAttesterLate.md
       - alert: AndeAttesterDisagrees
         expr: "max by (attester) (ande_bridge_attester_disagrees) > 0"

@@ -15,30 +15,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x60'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x60'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x60'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x60'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
@@ -47,6 +71,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
@@ -215,6 +243,7 @@ tests:
       - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 12m
@@ -224,8 +253,8 @@ tests:
               severity: ticket
               attester: "0xA1"
             exp_annotations:
-              summary: "an attester's signatures have been missing or have not counted for ten minutes"
-              description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Withdrawals continue while enough other attesters sign."
+              summary: "an attester's signatures are missing or do not count, or too few attesters are spare"
+              description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Without either label, the committee has fewer than two members above its threshold, so two lost keys would stop withdrawals. Withdrawals continue while enough attesters sign."
               runbook: docs/runbooks/AndeAttesterLate.md
   - name: AndeAttesterLate
     interval: 15s
@@ -238,30 +267,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
@@ -270,6 +323,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
@@ -438,6 +495,7 @@ tests:
       - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 12m
@@ -448,8 +506,259 @@ tests:
               job: "sequencer"
               instance: "node-2"
             exp_annotations:
-              summary: "an attester's signatures have been missing or have not counted for ten minutes"
-              description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Withdrawals continue while enough other attesters sign."
+              summary: "an attester's signatures are missing or do not count, or too few attesters are spare"
+              description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Without either label, the committee has fewer than two members above its threshold, so two lost keys would stop withdrawals. Withdrawals continue while enough attesters sign."
+              runbook: docs/runbooks/AndeAttesterLate.md
+  - name: AndeAttesterLate
+    interval: 15s
+    input_series:
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_attester_outside_committee{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x49'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x49'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: AndeAttesterLate
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "an attester's signatures are missing or do not count, or too few attesters are spare"
+              description: "No monitored validator gets a valid signature from the attester in the label `attester`, or the key of the node in the label `instance` is not in the bridge's committee. Without either label, the committee has fewer than two members above its threshold, so two lost keys would stop withdrawals. Withdrawals continue while enough attesters sign."
               runbook: docs/runbooks/AndeAttesterLate.md
   - name: AndeAttesterDisagrees
     interval: 15s
@@ -458,30 +767,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x40'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x5'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -490,6 +823,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x5'}
@@ -658,6 +995,7 @@ tests:
       - {eval_time: 1m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 1m
         alertname: AndeAttesterDisagrees

@@ -11,30 +11,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x5'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x5'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x5'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x5'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x5'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x5'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x5'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '1x40'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x5'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
@@ -43,6 +67,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x5'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x5'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x5'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x5'}
@@ -210,6 +238,7 @@ tests:
       - {eval_time: 1m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 1m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 1m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 1m
@@ -228,30 +257,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '11000x60'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
@@ -260,6 +313,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
@@ -427,6 +484,7 @@ tests:
       - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 12m
@@ -436,7 +494,7 @@ tests:
               severity: page
             exp_annotations:
               summary: "withdrawals wait because the bridge records no roots"
-              description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
+              description: "The guardian's strike holds, fewer attesters than the threshold sign, no node can read the bridge, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record. After 21 days without records nodes reject transactions, and later anyone can end the bridge."
               runbook: docs/runbooks/AndeWithdrawalsWait.md
   - name: AndeWithdrawalsWait
     interval: 15s
@@ -445,30 +503,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '4x60'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '4x60'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '4x60'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '4x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '6x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '6x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '6x60'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '6x60'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x49'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
@@ -477,6 +559,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
@@ -644,6 +730,7 @@ tests:
       - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 12m
@@ -653,7 +740,499 @@ tests:
               severity: page
             exp_annotations:
               summary: "withdrawals wait because the bridge records no roots"
-              description: "Fewer attesters than the threshold sign, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record, and after 30 days without a record anyone can end the bridge."
+              description: "The guardian's strike holds, fewer attesters than the threshold sign, no node can read the bridge, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record. After 21 days without records nodes reject transactions, and later anyone can end the bridge."
+              runbook: docs/runbooks/AndeWithdrawalsWait.md
+  - name: AndeWithdrawalsWait
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '1800000000x60'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '1800000000x60'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '1800000000x60'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '1800000000x60'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x49'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x49'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: AndeWithdrawalsWait
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "withdrawals wait because the bridge records no roots"
+              description: "The guardian's strike holds, fewer attesters than the threshold sign, no node can read the bridge, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record. After 21 days without records nodes reject transactions, and later anyone can end the bridge."
+              runbook: docs/runbooks/AndeWithdrawalsWait.md
+  - name: AndeWithdrawalsWait
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x49'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x49'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '1x60'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '1x60'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '1x60'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '1x60'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x49'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x49'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x49'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x49'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x49'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x49'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x49'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x49'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x49'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x49'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x49'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x49'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x49'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x49'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x49'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x49'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x49'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x49'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 12m
+        alertname: AndeWithdrawalsWait
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "withdrawals wait because the bridge records no roots"
+              description: "The guardian's strike holds, fewer attesters than the threshold sign, no node can read the bridge, or withdrawals have waited three hours for a root to be recorded on L1. The withdrawal delay starts only with that record. After 21 days without records nodes reject transactions, and later anyone can end the bridge."
               runbook: docs/runbooks/AndeWithdrawalsWait.md
   - name: AndeBridgeEndsSoon
     interval: 15s
@@ -662,30 +1241,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x29'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x29'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x29'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x29'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x29'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x29'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x29'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x29'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x29'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '1700000x40'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '1700000x40'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '1700000x40'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '1700000x40'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x29'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x29'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '870000x40'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '870000x40'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '870000x40'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '870000x40'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x29'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
@@ -694,6 +1297,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x29'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x29'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x29'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x29'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x29'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x29'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x29'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x29'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x29'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x29'}
@@ -861,6 +1468,7 @@ tests:
       - {eval_time: 7m, alertname: AndeSignerBalanceLow, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 7m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 7m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 7m
@@ -869,8 +1477,8 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "anyone can end the bridge in less than 20 days unless a newer root is recorded"
-              description: "The block of the newest ready record is more than ten days old. At 30 days anyone can end the bridge permanently. Holders then exit with their balances at that block, and all later blocks are disregarded."
+              summary: "the bridge's newest ready record is more than ten days old"
+              description: "At 21 days nodes reject every transaction that is not forced. At 90 days, or at 30 if the bridge has a daily limit, anyone can end the bridge permanently. Holders then exit with their balances at the exit block, and all later blocks are disregarded."
               runbook: docs/runbooks/AndeBridgeEndsSoon.md
   - name: AndeBridgeChangePending
     interval: 15s
@@ -879,34 +1487,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '5184000x40'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '5184000x40'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '5184000x40'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '5184000x40'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '3x40'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '3x40'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '3x40'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '3x40'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -1093,8 +1721,255 @@ tests:
         alertname: AndeBridgeChangePending
         exp_alerts:
           - exp_labels:
-              severity: ticket
+              severity: page
+              proposal: "3"
             exp_annotations:
-              summary: "the owner has named a new verifier or a successor for the bridge"
-              description: "After 60 days without a pause, the new verifier decides which roots are true, or the successor can take over all funds. A hostile contract in either role can take everything that users have not withdrawn by then."
+              summary: "the owner has proposed a change of the bridge, which needs your review"
+              description: "A proposal can replace the bridge's code or its attesters, and so take all funds. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
+              runbook: docs/runbooks/AndeBridgeChangePending.md
+  - name: AndeBridgeChangePending
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '5184000x40'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '5184000x40'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x21'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x21'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x21'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x21'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x21'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x21'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x21'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x21'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x21'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x21'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x21'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x21'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x21'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x21'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x21'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x21'}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 5m
+        alertname: AndeBridgeChangePending
+        exp_alerts:
+          - exp_labels:
+              severity: page
+            exp_annotations:
+              summary: "the owner has proposed a change of the bridge, which needs your review"
+              description: "A proposal can replace the bridge's code or its attesters, and so take all funds. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
               runbook: docs/runbooks/AndeBridgeChangePending.md

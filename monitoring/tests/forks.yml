@@ -11,30 +11,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -43,6 +67,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
@@ -212,6 +240,7 @@ tests:
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 5m
@@ -231,30 +260,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x21'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x21'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x21'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x21'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x21'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x21'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x21'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
@@ -263,6 +316,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x21'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x21'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x21'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x21'}
@@ -430,6 +487,7 @@ tests:
       - {eval_time: 5m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 5m

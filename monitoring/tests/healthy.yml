@@ -15,34 +15,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x261'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x261'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -427,34 +447,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x261'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x261'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x261'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x261'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x261'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x261'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x261'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x261'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
@@ -1021,6 +1061,15 @@ tests:
       - {series: 'up{job="sequencer",instance="node-4"}', values: '1x49'}
     alert_rule_test:
       - {eval_time: 12m, alertname: AndeLbDown, exp_alerts: []}
+  - name: no AndeBridgeEndsSoon for what only looks like it
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '780000x200'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '780000x200'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '780000x200'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '780000x200'}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
   - name: no AndeSignerRejects for what only looks like it
     interval: 15s
     input_series:

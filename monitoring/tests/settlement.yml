@@ -11,30 +11,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -43,6 +67,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -210,6 +238,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -230,30 +259,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x121'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x121'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -262,6 +315,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
@@ -438,6 +495,7 @@ tests:
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 30m
@@ -458,30 +516,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -490,6 +572,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -666,6 +752,7 @@ tests:
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 20m
@@ -686,30 +773,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -718,6 +829,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -894,6 +1009,7 @@ tests:
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 20m
@@ -914,30 +1030,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x121'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x121'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x121'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x121'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x121'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x121'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x121'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x121'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
@@ -946,6 +1086,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x121'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x121'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x121'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x121'}
@@ -1113,6 +1257,7 @@ tests:
       - {eval_time: 30m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 30m
@@ -1133,30 +1278,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1165,6 +1334,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x20 100x180'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x20 100x180'}
@@ -1332,6 +1505,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -1350,30 +1524,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1382,6 +1580,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1549,6 +1751,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -1567,30 +1770,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1599,6 +1826,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1766,6 +1997,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -1784,30 +2016,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -1816,6 +2072,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -1983,6 +2243,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -2001,30 +2262,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2033,6 +2318,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -2200,6 +2489,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -2220,30 +2510,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2252,6 +2566,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -2448,6 +2766,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -2468,30 +2787,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2500,6 +2843,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -2696,6 +3043,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -2716,30 +3064,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -2748,6 +3120,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -2944,6 +3320,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -2988,30 +3365,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3020,6 +3421,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -3216,6 +3621,7 @@ tests:
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 20m
@@ -3236,30 +3642,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x41'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
@@ -3268,6 +3698,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
@@ -3435,6 +3869,7 @@ tests:
       - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 10m
@@ -3455,30 +3890,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3487,6 +3946,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -3667,6 +4130,7 @@ tests:
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 20m
@@ -3686,30 +4150,54 @@ tests:
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x81'}
       - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '2x81'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '2x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x81'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x81'}
       - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-1"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-2"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-3"}', values: '2500000x81'}
-      - {series: 'ande_bridge_ends_in_seconds{job="sequencer",instance="node-4"}', values: '2500000x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x81'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x81'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
@@ -3718,6 +4206,10 @@ tests:
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x81'}
       - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x81'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x81'}
       - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x81'}
@@ -3898,6 +4390,7 @@ tests:
       - {eval_time: 20m, alertname: AndeBridgeForged, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeWithdrawalsWait, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeBridgeChangePending, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeAttesterDisagrees, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeLbDown, exp_alerts: []}
       - eval_time: 20m
