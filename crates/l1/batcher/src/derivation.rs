@@ -1,6 +1,8 @@
 //! L1 derivation: reads the accepted batches from L1 and the DA layer, and verifies them without
 //! trusting any ANDE node.
 
+mod posted_data;
+
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy::eips::BlockId;
@@ -12,6 +14,7 @@ use ande_l1::{BlobSource, L1Block, L1Client, L1Error, read_set, read_tip};
 use ande_primitives::{BatchHeader, Block, Certificate, Commit, Domain, Epoch, EpochSet, Era};
 use ande_store::{BatchRow, BatchState, Store};
 
+pub use self::posted_data::PostedData;
 use crate::{
     BatcherError,
     accepted::{Acceptance, Accepted, AcceptedBatch},

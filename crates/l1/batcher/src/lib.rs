@@ -43,7 +43,7 @@
 //! [`L1Derivation`] reads the accepted batches from a [`DerivationSource`] and verifies their
 //! certificates, without contacting any ANDE node. `ande restore` and `ande verify-l1` rebuild the
 //! chain from its output. State sync starts from one batch instead, with [`read_final_batch`] and
-//! [`begin_after`].
+//! [`begin_after`]. An attester compares the posted data with its own blocks through [`PostedData`].
 
 mod accepted;
 pub mod attempt;
@@ -81,7 +81,8 @@ pub use config::{BatcherConfig, DataChoice, MAX_CALLDATA_BYTES, MAX_IN_FLIGHT};
 pub use cut::{CutRules, OpenBatch};
 pub use da_cost::DaCost;
 pub use derivation::{
-    DerivationSource, L1Derivation, PostedBlocks, ProvenBatch, begin_after, read_final_batch,
+    DerivationSource, L1Derivation, PostedBlocks, PostedData, ProvenBatch, begin_after,
+    read_final_batch,
 };
 pub use error::BatcherError;
 pub use ledger::Ledger;

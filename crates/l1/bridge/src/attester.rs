@@ -8,19 +8,21 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy::{eips::BlockId, sol_types::SolCall};
 use alloy_primitives::{Address, B256};
+use ande_batcher::PostedData;
 use ande_contracts::{AndeBridge, AndeGate};
 use ande_execution::Payload;
 use ande_l1::{Attestation, BridgeView, L1Client, RootClaim, RootRecord, newest_settled_batch};
 use ande_primitives::{BatchHeader, Block, Height, ValidatorKey, with_causes};
 use ande_rpc::{AttestationSource, Unattested};
 use ande_store::BatchState;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, join};
 use tokio::sync::{Mutex, watch};
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
 use crate::{
-    attester_client::ATTESTER_ALARM, attester_history::AttesterHistory, parts::BridgeParts,
+    attester_client::ATTESTER_ALARM, attester_data::DataCheck, attester_history::AttesterHistory,
+    parts::BridgeParts,
 };
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -40,6 +42,7 @@ pub struct Attester {
     key: ValidatorKey,
     client: L1Client,
     forced_fault: watch::Receiver<Option<String>>,
+    data: DataCheck,
     /// The lock also limits the work of all requests to one signature at a time.
     progress: Mutex<Progress>,
 }
@@ -66,11 +69,13 @@ impl Attester {
         client: &L1Client,
         forced_fault: watch::Receiver<Option<String>>,
     ) -> Self {
-        Self { node, key, client: client.by_majority(), forced_fault, progress: Mutex::default() }
+        let (client, data) = (client.by_majority(), DataCheck::default());
+        Self { node, key, client, forced_fault, data, progress: Mutex::default() }
     }
 
-    /// Audits the chain continuously, so that a forgery raises the alarm without a request.
-    pub async fn run(self: Arc<Self>, stop: CancellationToken) {
+    /// Audits the chain and its posted data continuously, so that a forgery raises the alarm without
+    /// a request.
+    pub async fn run(self: Arc<Self>, posted: PostedData, stop: CancellationToken) {
         let (mut was_member, mut reported) = (None, None);
         let work = async {
             loop {
@@ -85,7 +90,7 @@ impl Attester {
                 reported = failure;
             }
         };
-        stop.run_until_cancelled(work).await;
+        stop.run_until_cancelled(join(work, self.data.run(&self.node, posted))).await;
     }
 
     async fn audit(&self) -> Outcome<()> {
@@ -164,6 +169,9 @@ impl Attester {
             let reason = format!("batch {index} has not executed all of an escape batch");
             return Err(Unattested::Rejected(reason));
         };
+        if !self.data.covers(index)? {
+            return Ok(None);
+        }
         AttesterHistory(&self.node.store)
             .note_signed(header.end_height)
             .await
@@ -286,7 +294,13 @@ impl Attester {
 
 impl AttestationSource for Attester {
     fn attestation(&self, batch_index: u64) -> BoxFuture<'_, Outcome<Option<Attestation>>> {
-        Box::pin(self.attest(batch_index))
+        Box::pin(async move {
+            let newest = newest_settled_batch(&self.node.store).await.map_err(unavailable)?;
+            if newest.is_some_and(|newest| batch_index <= newest) {
+                self.data.wait_for(batch_index).await;
+            }
+            self.attest(batch_index).await
+        })
     }
 }
 

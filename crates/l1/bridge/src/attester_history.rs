@@ -1,5 +1,5 @@
 //! The facts that an attester keeps across restarts: whether it has validated every block, how
-//! far it has signed, and since when it has been waiting for a deposit.
+//! far it has checked the posted data and signed, and since when it has been waiting for a deposit.
 
 use alloy_primitives::B256;
 use ande_config::AttesterConfig;
@@ -10,6 +10,8 @@ use ande_store::{Store, StoreError};
 const VALIDATED: &str = "attester/validated";
 /// Metadata key of the highest block that the attester has signed.
 const SIGNED: &str = "attester/signed";
+/// Metadata key of the last batch whose posted data the attester has checked.
+const CHECKED: &str = "attester/checked";
 /// Metadata key of a number of bridge messages, and of the L1 time by which they had been sent.
 const AWAITED: &str = "attester/awaited";
 
@@ -65,8 +67,22 @@ impl AttesterHistory<'_> {
     /// # Errors
     /// The store fails.
     pub async fn signed(self) -> Result<Height, StoreError> {
-        let bytes = self.0.meta(SIGNED).await?.and_then(|bytes| bytes.try_into().ok());
-        Ok(Height(bytes.map_or(0, u64::from_be_bytes)))
+        self.number(SIGNED).await.map(Height)
+    }
+
+    /// The last batch whose posted data was checked, or 0.
+    pub(crate) async fn checked(self) -> Result<u64, StoreError> {
+        self.number(CHECKED).await
+    }
+
+    /// Durably notes that the posted data is checked up to batch `index`.
+    pub(crate) async fn note_checked(self, index: u64) -> Result<(), StoreError> {
+        self.0.put_meta(CHECKED, &index.to_be_bytes()).await
+    }
+
+    async fn number(self, key: &str) -> Result<u64, StoreError> {
+        let bytes = self.0.meta(key).await?.and_then(|bytes| bytes.try_into().ok());
+        Ok(bytes.map_or(0, u64::from_be_bytes))
     }
 
     /// Durably notes a block before its signature is revealed.

@@ -16,6 +16,7 @@
 
 mod attester;
 mod attester_client;
+mod attester_data;
 mod attester_history;
 mod attester_watch;
 pub mod client;

@@ -24,11 +24,14 @@ pub fn remarks(config: &NodeConfig) -> Vec<String> {
     // A local network runs on anvil, whatever its chain ID.
     let is_local = config.keys.validator.is_some() && !risks::is_public_validator(config);
     if lacks_beacon(config) && !is_local {
-        remarks.push(
-            "l1.beacon_urls is empty although batches can use blobs, so this node cannot read a \
-             batch that it did not cut itself, and `ande restore` fails: add a beacon node"
-                .to_owned(),
-        );
+        let effect = match config.attester {
+            Some(_) => "this attester signs nothing after a batch in blobs",
+            None => "this node cannot read a batch that it did not cut itself",
+        };
+        remarks.push(format!(
+            "l1.beacon_urls is empty although batches can use blobs, so {effect}, and `ande \
+             restore` fails: add a beacon node"
+        ));
     }
     if let Some(file) = missing_admin_token(config) {
         remarks.push(format!(

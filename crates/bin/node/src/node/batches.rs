@@ -4,7 +4,8 @@
 use std::{sync::Arc, time::Duration};
 
 use ande_batcher::{
-    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, follow_cut_rules,
+    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, Ledger, PostedData,
+    follow_cut_rules,
 };
 use ande_bridge::{FraudAlarm, is_held};
 use ande_config::data_layer;
@@ -122,6 +123,9 @@ pub(super) async fn start(
         };
         Keeper::new(sender, node.signer(), node.l1.clone(), node.metrics.clone())
     });
+    let blobs = BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?;
+    let posted =
+        PostedData::new(ledger.clone(), &client, blobs.clone(), layer.clone(), config.domain());
     let batcher = Batcher::new(
         BatcherConfig { enabled: posts, ..config.batcher },
         BatcherParts {
@@ -131,7 +135,7 @@ pub(super) async fn start(
             peers: PeerClient::clone(&node.peer_client),
             transactions,
             voting_key,
-            blobs: BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?,
+            blobs,
             pace,
             layer,
             view: node.l1.clone(),
@@ -148,7 +152,7 @@ pub(super) async fn start(
         check.await.unwrap_or(Err(NodeError::Service("deployment check")))
     });
     let (alarm, attester) =
-        bridge::start(node, chain, &client, draining, voter.is_some(), services).await?;
+        bridge::start(node, chain, &client, posted, draining, voter.is_some(), services).await?;
     let (tick, stop) = (config.batcher.tick(), node.stop.clone());
     services.spawn("batcher and keeper", run_batcher(batcher, keeper, tick, alarm, stop));
     if !is_held {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use ande_batcher::PostedData;
 use ande_bridge::{Attester, AttesterWatch, BridgeParts, FraudAlarm, FraudLog, FraudWatch};
 use ande_l1::L1Client;
 use ande_rpc::{AttestationSource, Draining};
@@ -19,6 +20,7 @@ pub(super) async fn start(
     node: &Node,
     chain: &ChainServices,
     client: &L1Client,
+    posted: PostedData,
     draining: Draining,
     is_voter: bool,
     services: &mut Services,
@@ -50,6 +52,6 @@ pub(super) async fn start(
     }
     let Some(key) = node.keys.attester.clone() else { return Ok((Some(alarm), None)) };
     let attester = Arc::new(Attester::new(parts, key, client, chain.chain.forced_fault()));
-    services.spawn_steady("attester", attester.clone().run(stop.clone()));
+    services.spawn_steady("attester", attester.clone().run(posted, stop.clone()));
     Ok((Some(alarm), Some(attester)))
 }

@@ -50,6 +50,17 @@ async fn the_wait_for_a_message_survives_a_restart_and_ends_when_it_arrives() {
     }
 }
 
+#[tokio::test]
+async fn the_last_checked_batch_survives_a_restart() {
+    let dir = tempfile::tempdir().unwrap();
+    for (stored, next) in [(0, 7), (7, 8)] {
+        let store = Store::open(dir.path(), identity()).await.unwrap();
+        assert_eq!(AttesterHistory(&store).checked().await.unwrap(), stored);
+        AttesterHistory(&store).note_checked(next).await.unwrap();
+        store.close().await;
+    }
+}
+
 #[test]
 fn a_batch_must_describe_the_attesters_own_block_and_queue_position() {
     let last = chain(2).remove(1).block;

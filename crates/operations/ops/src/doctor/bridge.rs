@@ -1,7 +1,7 @@
 //! Checks that the bridge can record roots, and reports a strike, an open proposal and a near end.
 
 use alloy::{eips::BlockId, primitives::Address};
-use ande_client::text::plain;
+use ande_client::{committee::SPARE_MEMBERS, text::plain};
 use ande_config::{Genesis, NodeConfig};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_l1::{
@@ -14,9 +14,6 @@ use serde_json::json;
 
 use super::finding::{Findings, whole};
 use crate::nodes::call_node;
-
-/// Number of members that a committee on a public L1 must be able to lose.
-const SPARE_ATTESTERS: usize = 2;
 
 /// Checks the chain's bridge, if it has one. `attester` is this node's attester key.
 pub(super) async fn check(
@@ -160,7 +157,7 @@ fn stoppages(view: &BridgeView, coordinator: Address, findings: &mut Findings) {
 
 fn spares(committee: &AttesterCommittee, findings: &mut Findings) {
     let (members, threshold) = (committee.keys.len(), committee.threshold);
-    if members < threshold.saturating_add(SPARE_ATTESTERS) {
+    if members < threshold.saturating_add(SPARE_MEMBERS) {
         findings.warning(
             "attesters-no-spares",
             format!(

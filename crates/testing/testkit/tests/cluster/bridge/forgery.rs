@@ -1,4 +1,5 @@
-//! Forges roots with the keys of two thirds of the stake, without and with those of the attesters.
+//! Forges roots and batch data with the keys of two thirds of the stake, without and with those of the
+//! attesters.
 
 use alloy::{
     consensus::Header,
@@ -11,15 +12,17 @@ use alloy::{
 use ande_client::wait::wait_until;
 use ande_contracts::{
     AndeAttesters, AndeBridge, AndeConsensus, AndeSequencerCoordinator as Coordinator, Reverted,
-    da_pointer_to_sol,
+    batch_header_to_sol, da_pointer_to_sol,
 };
 use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_devnet::cli_binary;
 use ande_primitives::DaPointer;
-use ande_testkit::TestCluster;
-use eyre::{Result, ensure};
+use ande_store::BatchRow;
+use ande_testkit::{Plan, TestCluster, run_program};
+use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{bridge, mismatches};
+use super::{arrived, bridge, deposit, invented::open_store, mismatches};
 use crate::devnet::BUSY;
 
 const THIEF: Address = Address::repeat_byte(0x66);
@@ -29,6 +32,55 @@ pub(super) struct Forgery {
     theft: AndeBridge::claimCall,
     record: AndeBridge::recordCall,
     claim: AndeAttesters::RootClaim,
+}
+
+#[tokio::test]
+async fn true_blocks_that_are_posted_with_other_data_get_no_attestation() -> Result<()> {
+    TestCluster::start(Plan { bridge: true, ..Plan::default() })
+        .await?
+        .observed(async |cluster| {
+            // The validators go on cutting batches, but cannot post them.
+            cluster.fund_nodes(0).await?;
+            deposit(cluster, 0).await?;
+            arrived(cluster).await?;
+            let batch = unposted_batch(cluster).await?;
+            let index = batch.header.batch_index;
+            post_other_data(cluster, batch_header_to_sol(&batch.header), batch.skips).await?;
+            let finding = format!("the data posted with batch {index} does not encode");
+            attesters_reject(cluster, index, &finding).await
+        })
+        .await
+}
+
+/// Waits until node 1 has cut the batch that the coordinator expects next, and returns it.
+async fn unposted_batch(cluster: &mut TestCluster) -> Result<BatchRow> {
+    let index = cluster.coordinator()?.tip().call().await?.batchIndex + 1;
+    let words = ["batches", "--config", "node.toml", "--last", "1", "--json"].map(str::to_owned);
+    wait_until("the next batch is cut", BUSY, async || {
+        let listed = run_program(&cli_binary()?, &words, cluster.node(1)?.dir()).await?;
+        let listed: Value = serde_json::from_str(&listed)?;
+        Ok((listed[0]["index"].as_u64() >= Some(index)).then_some(()))
+    })
+    .await?;
+    cluster.kill(1).await?;
+    let store = open_store(cluster, cluster.node(1)?.dir()).await?;
+    let batch = store.batch(index).await?.wrap_err("the batch is not stored")?;
+    store.close().await;
+    cluster.restart(1)?;
+    Ok(batch)
+}
+
+/// Waits until every attester answers the request for a batch with a finding, and never signs it.
+async fn attesters_reject(cluster: &TestCluster, index: u64, finding: &str) -> Result<()> {
+    for attester in cluster.cluster().attesters() {
+        wait_until("the attester rejects the forged batch", BUSY, async || {
+            let said = attester.rpc()?.call::<Value>("ande_getAttestation", json!([index])).await;
+            ensure!(!said.as_ref().is_ok_and(|it| !it.is_null()), "the attester signed {said:?}");
+            Ok(format!("{said:?}").contains(finding).then_some(()))
+        })
+        .await?;
+    }
+    Ok(())
 }
 
 /// Has a root recorded that pays a thief, and returns the thief's claim. The quorum alone fails at
@@ -61,14 +113,7 @@ pub(super) async fn refuse(cluster: &TestCluster, forgery: &Forgery) -> Result<(
         Ok((tip.batchIndex >= index).then_some(()))
     })
     .await?;
-    for attester in cluster.cluster().attesters() {
-        wait_until("the attester rejects the forged batch", BUSY, async || {
-            let said = attester.rpc()?.call::<Value>("ande_getAttestation", json!([index])).await;
-            ensure!(!said.as_ref().is_ok_and(|it| !it.is_null()), "the attester signed {said:?}");
-            Ok(format!("{said:?}").contains("forgery detected: forged batch").then_some(()))
-        })
-        .await?;
-    }
+    attesters_reject(cluster, index, "forgery detected: forged batch").await?;
     for node in 0..cluster.size() {
         let found = async || Ok(mismatches(cluster, node).await.filter(|found| *found == 1));
         wait_until("AndeBridgeForged's condition holds", BUSY, found).await?;
@@ -101,6 +146,31 @@ pub(super) async fn forge_batch(cluster: &TestCluster, amount: U256) -> Result<F
     cluster.fund_nodes(0).await?;
     cluster.wait_height(0, cluster.height().await + 2, BUSY).await?;
     let (header, skips) = next_header(cluster, keccak256(block)).await?;
+    let batch_index = header.batchIndex;
+    let batch = AndeBridge::BatchHeader::abi_decode(&header.abi_encode())?;
+    let batch_hash = keccak256(header.abi_encode());
+    post_other_data(cluster, header, skips).await?;
+    Ok(Forgery {
+        theft: AndeBridge::claimCall { message, batchIndex: batch_index, proof: Vec::new() },
+        record: AndeBridge::recordCall {
+            batch,
+            consensusHeader: block.into(),
+            executionHeader: execution.into(),
+        },
+        claim: AndeAttesters::RootClaim {
+            batchHash: batch_hash,
+            stateRoot: Header::default().state_root,
+            messageRoot: root,
+        },
+    })
+}
+
+/// Has a quorum certify and post a header with data that encodes no blocks.
+async fn post_other_data(
+    cluster: &TestCluster,
+    header: Coordinator::BatchHeader,
+    skips: Bytes,
+) -> Result<()> {
     let (data, batch_index) = (Bytes::from_static(b"data"), header.batchIndex);
     let da = DaPointer::calldata(&data);
     let checkpoint = AndeConsensus::Checkpoint {
@@ -123,25 +193,11 @@ pub(super) async fn forge_batch(cluster: &TestCluster, amount: U256) -> Result<F
         signers: U256::from(0b1110),
         signatures: signatures.into(),
     };
-    let batch = AndeBridge::BatchHeader::abi_decode(&header.abi_encode())?;
-    let batch_hash = keccak256(header.abi_encode());
     let coordinator = cluster.coordinator()?;
     let posting =
         coordinator.submitBatchWithCalldata(header, da_pointer_to_sol(&da), qc, skips, data);
     ensure!(posting.send().await?.get_receipt().await?.status());
-    Ok(Forgery {
-        theft: AndeBridge::claimCall { message, batchIndex: batch_index, proof: Vec::new() },
-        record: AndeBridge::recordCall {
-            batch,
-            consensusHeader: block.into(),
-            executionHeader: execution.into(),
-        },
-        claim: AndeAttesters::RootClaim {
-            batchHash: batch_hash,
-            stateRoot: Header::default().state_root,
-            messageRoot: root,
-        },
-    })
+    Ok(())
 }
 
 /// Of a batch with one block, and its skips.

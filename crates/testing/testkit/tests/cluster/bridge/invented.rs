@@ -115,8 +115,8 @@ pub(super) async fn attester_reports(cluster: &TestCluster, finding: &str) -> Re
     .await
 }
 
-/// Adds an entry of the bridge to the queue of a stopped node.
-async fn invent_entry(cluster: &TestCluster, node: &Path) -> Result<()> {
+/// Opens the database of a stopped node.
+pub(super) async fn open_store(cluster: &TestCluster, node: &Path) -> Result<Store> {
     let contracts = cluster.cluster().contracts();
     let identity = ChainIdentity {
         l1_chain_id: gate(cluster)?.otherChainId().call().await?,
@@ -125,7 +125,12 @@ async fn invent_entry(cluster: &TestCluster, node: &Path) -> Result<()> {
         l2_chain_id: L2_CHAIN_ID,
         genesis_hash: cluster.rpc(0)?.block(0).await?.wrap_err("no genesis")?.hash,
     };
-    let store = Store::open(&node.join("data"), identity).await?;
+    Ok(Store::open(&node.join("data"), identity).await?)
+}
+
+/// Adds an entry of the bridge to the queue of a stopped node.
+async fn invent_entry(cluster: &TestCluster, node: &Path) -> Result<()> {
+    let store = open_store(cluster, node).await?;
     let last = store.forced(0, usize::MAX).await?.pop().wrap_err("the deposit is not stored")?;
     let message = AndeGate::Message { number: 1, to: INSIDE, amount: wei(1), ..Default::default() };
     let raw = Bytes::from(AndeGate::deliverCall { message }.abi_encode());
