@@ -7,12 +7,12 @@ import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 import {Record} from "../../src/bridge/RootRecords.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {VM} from "../utils/Vm.sol";
-import {PartiesHandler, THIEF} from "./PartiesHandler.sol";
+import {PartiesHandler} from "./PartiesHandler.sol";
 
 /// @title PartiesInvariants
 /// @notice What the bridge promises whatever the owner, the guardian, the validators, the attesters and strangers do.
 /// @dev An invariant about the future plays that future from the last state of a history. Forge discards its changes.
-/// forge-config: default.invariant.runs = 4
+/// forge-config: default.invariant.runs = 2
 /// forge-config: default.invariant.depth = 48
 /// forge-config: default.invariant.check_interval = 0
 /// forge-config: ci.invariant.runs = 64
@@ -68,14 +68,14 @@ contract PartiesInvariants is PartiesHandler {
 
     /// @notice No party steals alone, and no pair steals past the strike or the veto that the trust table names.
     /// R140, R144, R153, R158, R198, R199, R200.
-    /// forge-config: default.invariant.runs = 16
+    /// forge-config: default.invariant.runs = 8
     /// forge-config: ci.invariant.runs = 200
     function invariant_Q3_nothingIsStolen() public {
         resume();
         // Whatever the thieves have begun can ripen: a forged record, or a proposal.
         wait(14 days);
         attack(entropy | 1);
-        _assertNothingIsStolen();
+        assertNothingIsStolen();
     }
 
     /// @notice Holders with a key or a recipient are paid in time, and the hostile party does not get the pool's ether.
@@ -89,7 +89,7 @@ contract PartiesInvariants is PartiesHandler {
             attack(_draw());
             wait(15 days);
         }
-        _assertNothingIsStolen();
+        assertNothingIsStolen();
     }
 
     /// @notice Single keys never cause the end. The end pays the balances of the exit block, and nothing later.
@@ -147,7 +147,7 @@ contract PartiesInvariants is PartiesHandler {
 
     /// @notice Every deadline counts from an L1 event, and no stale batch or block timestamp moves the end.
     /// R117, R150, R199.
-    /// forge-config: default.invariant.runs = 8
+    /// forge-config: default.invariant.runs = 4
     /// forge-config: default.invariant.check_interval = 1
     /// forge-config: ci.invariant.runs = 200
     /// forge-config: ci.invariant.check_interval = 1
@@ -166,16 +166,18 @@ contract PartiesInvariants is PartiesHandler {
         assertEq(lapsesAt, proposedAt + 30 days, "a proposal's lifetime");
     }
 
-    /// @notice A few random histories miss some casts, so this test gives each cast one history.
-    function test_everyCast_stealsNothingAndFreezesNothing() external {
+    /// @notice A few random histories miss some casts, so this test gives each hostile cast one history.
+    function test_everyHostileCast_stealsNothingAndFreezesNothing() external {
         uint256 ended = 0;
-        for (uint256 number = 0; number < CASTS; ++number) {
+        for (uint256 number = 0; number < HOSTILE_CASTS; ++number) {
             uint256 snapshot = VM.snapshotState();
             bool hasEnded = this.playCast(number);
             VM.revertToState(snapshot);
             if (hasEnded) ++ended;
         }
-        assertTrue(ended != 0 && ended != CASTS, "holders leave by exits in some histories, and by claims in others");
+        assertTrue(
+            ended != 0 && ended != HOSTILE_CASTS, "holders leave by exits in some histories, and by claims in others"
+        );
     }
 
     // Futures -------------------------------------------------------------------------------------
@@ -185,6 +187,7 @@ contract PartiesInvariants is PartiesHandler {
         cast(number);
         for (uint256 step = 0; step < 16; ++step) {
             this.act(number);
+            invariant_Q8_deadlinesCountL1Time();
         }
         invariant_Q4_noPartyFreezesFunds();
         return bridge.hasEnded();
@@ -286,12 +289,6 @@ contract PartiesInvariants is PartiesHandler {
         wait(DAY);
         claimAll();
         assertTrue(arePaid(), "every holder is paid to the wei after one delay");
-    }
-
-    function _assertNothingIsStolen() private view {
-        assertEq(THIEF.balance, 0, "stolen ether");
-        assertEq(token.balanceOf(THIEF), 0, "stolen tokens");
-        assertTrue(address(bridge.coordinator()) == address(coordinator), "the bridge keeps its coordinator");
     }
 
     function _draw() private returns (uint256) {

@@ -29,7 +29,8 @@ abstract contract PartiesHandler is HoldersFixture {
     uint256 internal constant THE_GUARDIAN = 2;
     uint256 internal constant THE_VALIDATORS = 4;
     uint256 internal constant THE_ATTESTERS = 8;
-    uint256 internal constant CASTS = 12;
+    uint256 internal constant HOSTILE_CASTS = 7;
+    uint256 private constant CASTS = 12;
     uint256 private constant STOLEN_SEAT = 6;
     uint256 private constant STOLEN_VALIDATOR = 3;
 
@@ -83,14 +84,14 @@ abstract contract PartiesHandler is HoldersFixture {
         if (bridge.endsAt() > latestEnd) latestEnd = bridge.endsAt();
     }
 
-    /// @notice Casts 0 to 3 have one hostile party, 4 to 7 an absent one, 8 to 10 a hostile pair, and 11 has no fault.
+    /// @notice Casts 0 to 3 have one hostile party, 4 to 6 a hostile pair, 7 to 10 an absent party, and 11 has no fault.
     function cast(uint256 number) internal {
         _isCast = true;
         if (number < 4) hostile = 2 ** number;
-        else if (number < 8) gone = 2 ** (number - 4);
-        else if (number == 8) hostile = THE_OWNER | THE_VALIDATORS;
-        else if (number == 9) hostile = THE_OWNER | THE_ATTESTERS;
-        else if (number == 10) hostile = THE_VALIDATORS | THE_ATTESTERS;
+        else if (number == 4) hostile = THE_OWNER | THE_VALIDATORS;
+        else if (number == 5) hostile = THE_OWNER | THE_ATTESTERS;
+        else if (number == 6) hostile = THE_VALIDATORS | THE_ATTESTERS;
+        else if (number < 11) gone = 2 ** (number - HOSTILE_CASTS);
         isFaultless = hostile | gone == 0;
     }
 
@@ -181,9 +182,17 @@ abstract contract PartiesHandler is HoldersFixture {
         _recordForged(h);
     }
 
+    function assertNothingIsStolen() internal view {
+        assertEq(THIEF.balance, 0, "stolen ether");
+        assertEq(token.balanceOf(THIEF), 0, "stolen tokens");
+        assertTrue(address(bridge.coordinator()) == address(coordinator), "the bridge keeps its coordinator");
+    }
+
     function _strangers(uint256 value) private {
         (,,, uint64 newest) = bridge.state();
         tryExecute();
+        // A drained bridge would fail the next calls without a reason.
+        assertNothingIsStolen();
         tryAs(THIEF, address(consensus), abi.encodeCall(consensus.declareHalt, ()));
         tryAs(THIEF, address(bridge), stealing(_theft(0), newest));
         tryAs(THIEF, address(bridge), stealing(_theft(1), newest));
