@@ -300,7 +300,11 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         _requireOpen();
         require(_consensus.launched(), NotLaunched());
         number = sent++;
-        if (number == 0) _firstSentAt = uint64(block.timestamp);
+        if (number == 0) {
+            // A coordinator that the owner has swapped before the launch still accepts entries.
+            require(address(coordinator) == _consensus.coordinator(), CoordinatorMismatch(address(coordinator)));
+            _firstSentAt = uint64(block.timestamp);
+        }
         bytes memory input = abi.encodeCall(AndeGate.deliver, (Message(number, msg.sender, to, amount, payload)));
         sentHash[number + 1] = keccak256(abi.encode(sentHash[number], keccak256(input)));
         // slither-disable-next-line arbitrary-send-eth

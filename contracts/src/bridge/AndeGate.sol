@@ -80,7 +80,7 @@ contract AndeGate is Gateway {
     }
 
     /// @notice Names the L1 account that receives the caller's ether, WETH and tokens if the bridge ends. A contract has no
-    ///         other exit.
+    ///         other exit. An account with a key can still be paid at its own address, until `proveRecipient` is called.
     /// @param recipient An account on L1 that can receive ether, or zero to name none.
     function setExitRecipient(address recipient) external {
         require(recipient != bridge, BadMessage());

@@ -80,7 +80,11 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
         }
         _storeRegistry(registry);
 
-        _firstEpoch = uint32(_epochAfter(_tipOf(live).endHeight));
+        // A hostile coordinator could otherwise revive an old set, or wrap `lastFrozenEpoch` to the 0 of a new contract.
+        (uint64 first, uint256 least, uint256 most) =
+            (_epochAfter(_tipOf(live).endHeight), _currentEpoch(), uint256(live.lastFrozenEpoch) + 1);
+        require(first >= least && first <= most, ParamOutOfBounds("epoch", least, most));
+        _firstEpoch = uint32(first);
         // The epoch opens anew: the one after the next two waits for a batch, as after the launch. The one before was closed
         // by the halt, or is of the time before the contracts.
         _live.epochsOpened = 0;

@@ -64,8 +64,8 @@ contract AndeAdmin {
     uint64 public proposalCount;
     /// @notice The last vote of an account on a proposal. It counts while the account is a member of that party.
     mapping(uint64 id => mapping(Party party => mapping(address voter => Vote))) public voteOf;
-    /// @notice Whether a party had more vetoes than approvals after its last vote. It then does not count as absent, so
-    ///         silent members never outvote those who are present.
+    /// @notice Whether a party had more vetoes than approvals after its last vote. The proposal cannot be executed
+    ///         meanwhile, so silent members never outvote those who are present.
     mapping(uint64 id => mapping(Party party => bool)) public opposes;
     mapping(uint64 id => Proposal) private _proposals;
 
@@ -188,12 +188,17 @@ contract AndeAdmin {
     /// @dev After the end nobody has a reason to stay, and the owner can relaunch the chain with validators of its own. The
     ///      attesters' silence is then no longer enough.
     function _dueAt(Proposal storage proposal) private view returns (uint256) {
+        mapping(Party party => bool) storage opposition = opposes[proposal.id];
+        if (opposition[Party.Validators] || opposition[Party.Attesters]) return 0;
         (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
         if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
-        bool suffices = byAttesters
-            ? !opposes[proposal.id][Party.Validators]
-            : byValidators && !opposes[proposal.id][Party.Attesters] && !BRIDGE.hasEnded();
-        return suffices ? proposal.proposedAt + ABSENCE_DELAY : 0;
+        return byAttesters || (byValidators && _isBridgeOpen()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+    }
+
+    /// @dev A broken bridge counts as ended, and must not make the proposal that repairs it unreadable.
+    function _isBridgeOpen() private view returns (bool) {
+        (bool ok, bytes memory response) = address(BRIDGE).staticcall(abi.encodeCall(BRIDGE.hasEnded, ()));
+        return ok && response.length == 32 && bytes32(response) == 0;
     }
 
     /// @dev `counts` has one element for each `Vote`.
@@ -226,7 +231,7 @@ contract AndeAdmin {
         needed = (counts[0] + counts[1] + counts[2]) * 2 / 3 + 1;
     }
 
-    /// @dev The running epoch's set, whose weights nobody can raise just before a vote. A halt leaves only the candidates.
+    /// @dev The running epoch's set, whose weights a top-up does not change. A halt leaves only the candidates.
     function _validators() private view returns (SetMember[] memory members) {
         if (CONSENSUS.launched()) return CONSENSUS.getValidatorSet(CONSENSUS.currentEpoch());
         address[] memory signers = CONSENSUS.getActiveValidators();

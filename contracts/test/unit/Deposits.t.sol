@@ -91,6 +91,13 @@ contract DepositsTest is ProposalFixture {
         bridge.sendMessage{value: 1 ether}(to, "data", new bytes[](0));
     }
 
+    /// R158.
+    function test_firstDeposit_entersNoQueueThatNodesDoNotRead() external {
+        installCoordinator(address(new HostileCoordinator()));
+        VM.expectRevert(abi.encodeWithSelector(CoordinatorMismatch.selector, address(coordinator)));
+        bridge.deposit{value: 1 ether}(INSIDE);
+    }
+
     /// R114.
     function test_rejectedEther_becomesAWithdrawalToItsSender() external {
         VM.etch(INSIDE, hex"5f5ffd");

@@ -154,6 +154,21 @@ contract ProposalsTest is ProposalFixture {
     }
 
     /// R199.
+    function test_approval_doesNotCount_whileItsPartyOpposes() external {
+        uint64 id = propose(address(bridge), upgrading(bridgeCode.bridge));
+        decide(id, VALIDATORS, APPROVE);
+        address[] memory validators = consensus.getActiveValidators();
+        voteAs(validators[0], id, VALIDATORS, VETO);
+        voteAs(validators[1], id, VALIDATORS, VETO);
+        pass(14 days);
+        assertEq(executionError(id), AndeAdmin.ProposalNotApproved.selector, "two vetoes, one approval");
+        decide(id, ATTESTERS, APPROVE);
+        assertEq(executionError(id), AndeAdmin.ProposalNotApproved.selector, "with the attesters");
+        voteAs(validators[1], id, VALIDATORS, APPROVE);
+        assertEq(executionError(id), 0, "one veto, two approvals");
+    }
+
+    /// R199.
     function test_execute_neverWithMinoritiesAlone() external {
         voteAs(account(1), id, VALIDATORS, APPROVE);
         voteAs(account(2), id, VALIDATORS, APPROVE);

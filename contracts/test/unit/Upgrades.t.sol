@@ -163,7 +163,9 @@ contract UpgradesTest is ExitFixture {
         uint256 state = VM.snapshotState();
         decide(id, VALIDATORS, APPROVE);
         pass(14 days);
-        assertTrue(executionError(id) != 0, "the validators alone");
+        assertEq(executionError(id), AndeAdmin.ProposalNotApproved.selector, "the validators alone");
+        (AndeAdmin.Proposal memory open,,) = admin.openProposal();
+        assertEq(open.id, id, "the attesters can still read the proposal");
         VM.revertToState(state);
         decide(id, ATTESTERS, APPROVE);
         pass(14 days);

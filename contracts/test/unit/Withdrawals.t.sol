@@ -5,7 +5,7 @@ import {Hashes} from "@openzeppelin/contracts/utils/cryptography/Hashes.sol";
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
 import {AlreadyClaimed, BadProof, GATE, Message, NotAttested, UnknownRoot} from "../../src/bridge/Message.sol";
 import {Record} from "../../src/bridge/RootRecords.sol";
-import {NotLaunched, TooEarly} from "../../src/consensus/AndeErrors.sol";
+import {NotLaunched, ParamOutOfBounds, TooEarly} from "../../src/consensus/AndeErrors.sol";
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
 import {BridgeFixture} from "../utils/BridgeFixture.sol";
 import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
@@ -234,6 +234,26 @@ contract WithdrawalsTest is BridgeFixture {
     /// R142.
     function test_G3_record_notOutOfTheNodesSight() external {
         assertEq(refusal(recording(_vouchedFor(2 ** 48 + 2))), UnknownRoot.selector, "an index that would be cut");
+    }
+
+    /// R86.
+    /// @notice The last epoch wrapped the last frozen epoch to 0, so the owner could configure and launch the chain anew.
+    function test_hostileCoordinator_choosesNoEpochForARelaunch() external {
+        finishEpochs(2);
+        uint64 length = coordinator.epochLength();
+        uint64[2] memory epochs = [uint64(type(uint32).max), consensus.currentEpoch() - 1];
+        pass(DAY);
+        consensus.declareHalt();
+        confirmAll();
+        HostileCoordinator hostile = new HostileCoordinator();
+        installCoordinator(address(hostile));
+        bytes memory relaunching = abi.encodeCall(consensus.relaunch, ());
+        for (uint256 i = 0; i < epochs.length; ++i) {
+            hostile.setEndHeight(epochs[i] * length);
+            assertEq(errorOf(address(consensus), relaunching), ParamOutOfBounds.selector, "an epoch out of range");
+        }
+        hostile.setEndHeight(coordinator.tip().endHeight);
+        consensus.relaunch();
     }
 
     /// @dev An attested batch with this index, which a hostile coordinator has accepted.

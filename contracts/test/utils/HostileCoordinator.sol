@@ -14,6 +14,10 @@ contract HostileCoordinator {
         (batchHash[index], _tip.batchIndex) = (hash, index);
     }
 
+    function setEndHeight(uint64 height) external {
+        _tip.endHeight = height;
+    }
+
     function setFee(uint256 fee) external {
         _fee = fee;
     }

@@ -4,7 +4,7 @@
 
 use std::time::{Duration, Instant};
 
-use alloy::{eips::BlockId, primitives::Address};
+use alloy::eips::BlockId;
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator as Coordinator};
 use ande_l1::{L1Error, L1View, MaintenanceSender, recovery_end};
 use ande_primitives::Era;
@@ -19,13 +19,13 @@ const UNTIL_FIRST_BATCH: u64 = 3_600;
 /// Interval between checks of whether a halt is possible although batches are being accepted.
 /// Unbonding takes days.
 const HALT_CHECK_INTERVAL: Duration = Duration::from_secs(3_600);
-const HALT: &str = "declareHalt()";
+const HALT: &str = "halt";
 
 /// A call that somebody should make.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Advice {
-    contract: Address,
-    function: &'static str,
+    /// The subcommand of `ande recover` that makes the call.
+    step: &'static str,
     /// The L1 time before which the contract rejects the call, if that time may be in the future.
     not_before: Option<u64>,
 }
@@ -54,20 +54,19 @@ impl HaltAdvice {
             if is_stalled { Self::remedy(sender, view).await } else { Self::halt(sender).await };
         let Ok(advice) = advice else { return };
         let is_early = view.config.is_some_and(|config| silence < config.halt_timeout.as_secs());
-        let why = if advice.function == HALT && is_early {
+        let why = if advice.step == HALT && is_early {
             "validators whose stake is unbonding still certify blocks"
         } else {
             "the contract has stopped receiving batches"
         };
         let said = Some((view.era, tip.index, advice));
         if std::mem::replace(&mut self.advised, said) != said {
-            let Advice { contract, function, not_before } = advice;
+            let Advice { step, not_before } = advice;
             warn!(
                 batch = tip.index,
                 era = view.era.0,
                 not_before,
-                command =
-                    format!("cast send {contract} '{function}' --rpc-url <l1> --private-key <key>"),
+                command = format!("ande recover {step} --config node.toml --dry-run"),
                 "{why}; anyone can resolve this with the command shown, but nodes never send it themselves"
             );
         }
@@ -88,19 +87,19 @@ impl HaltAdvice {
         {
             let not_before =
                 Some(client.call(coordinator, &Coordinator::escapableAtCall {}, at).await?);
-            return Ok(Advice { contract: coordinator, function: "escapeBatch()", not_before });
+            return Ok(Advice { step: "escape", not_before });
         }
         if view.launched {
             return Self::halt(sender).await;
         }
         client.call(sender.consensus, &AndeConsensus::relaunchCall {}, at).await?;
-        Ok(Advice { contract: sender.consensus, function: "relaunch()", not_before: None })
+        Ok(Advice { step: "relaunch", not_before: None })
     }
 
     /// Returns the advice to halt, or an error if the contract would reject a halt.
     async fn halt(sender: &MaintenanceSender) -> Result<Advice, L1Error> {
         let call = AndeConsensus::declareHaltCall {};
         sender.transactions.client().call(sender.consensus, &call, BlockId::latest()).await?;
-        Ok(Advice { contract: sender.consensus, function: HALT, not_before: None })
+        Ok(Advice { step: HALT, not_before: None })
     }
 }

@@ -380,7 +380,7 @@ async fn a_halt_is_advised_while_validators_that_exited_a_month_ago_still_certif
         cluster.l1.mine(1).await;
         let said = std::fs::read_to_string(&said).unwrap();
         let advises =
-            |line: &str| line.contains("stake is unbonding") && line.contains("declareHalt()");
+            |line: &str| line.contains("stake is unbonding") && line.contains("recover halt");
         said.lines().any(advises).then_some(())
     })
     .await;
@@ -396,7 +396,7 @@ async fn advice_after_a_halt(cluster: &mut Cluster, said: &NamedTempFile) -> Str
     cluster.restart(0).await;
     eventually("there is advice", async || {
         let said = std::fs::read_to_string(said).unwrap();
-        said[before..].lines().find(|line| line.contains("cast send")).map(str::to_owned)
+        said[before..].lines().find(|line| line.contains("ande recover")).map(str::to_owned)
     })
     .await
 }
@@ -407,7 +407,7 @@ async fn no_escape_is_advised_while_the_validators_can_work_off_the_queue() {
     let mut cluster = Cluster::start(4, config()).await;
     cluster.l1.force(&[1, 2, 3]).await;
     let advice = advice_after_a_halt(&mut cluster, &said).await;
-    assert!(advice.contains("'relaunch()'"), "{advice}");
+    assert!(advice.contains("recover relaunch"), "{advice}");
 }
 
 #[tokio::test]
@@ -422,7 +422,7 @@ async fn an_escape_is_advised_when_the_recovery_of_a_forced_transaction_is_over(
     cluster.until(1, BatchState::Included).await;
     cluster.l1.rpc("evm_increaseTime", (7 * 86_400,)).await;
     let advice = advice_after_a_halt(&mut cluster, &said).await;
-    assert!(advice.contains(&format!("{} 'escapeBatch()'", cluster.l1.coordinator)), "{advice}");
+    assert!(advice.contains("recover escape"), "{advice}");
 
     // What an escape consumed is owed also after a later halt.
     let coordinator = AndeSequencerCoordinator::new(cluster.l1.coordinator, cluster.l1.bank());

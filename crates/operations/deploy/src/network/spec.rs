@@ -8,8 +8,7 @@ use serde_json::{Map, Value};
 
 pub(super) const HOUR: u64 = 3_600;
 pub(crate) const DAY: u64 = 24 * HOUR;
-/// The number of attester keys whose loss must not stop withdrawals.
-pub(super) const SPARE_ATTESTERS: u64 = 2;
+pub(super) const SPARE_ATTESTERS: u64 = ande_client::committee::SPARE_MEMBERS as u64;
 
 /// A valid `network.toml`. Amounts are in wei, and times in seconds.
 #[derive(Debug)]
