@@ -37,6 +37,8 @@ module bridge_machine {
     // Becomes ready in the next step.
     newest: Record,
     struck: bool,
+    // Whether the validators were replaced after the newest record.
+    relaunched: bool,
     proposal: { purpose: Purpose, day: int },
     ended: bool,
     stolen: bool,
@@ -72,7 +74,7 @@ module bridge_machine {
         day: 0, cast: cast, batches: Set(0), tip: 0, noted: { batch: 0, day: 0 }, ready: first, newest: first,
         // A guardian may vanish after a false alarm.
         struck: struck and cast.guardian != Honest,
-        proposal: NO_PROPOSAL, ended: false, stolen: false, paidOn: NEVER, upgradedOn: NEVER,
+        proposal: NO_PROPOSAL, relaunched: false, ended: false, stolen: false, paidOn: NEVER, upgradedOn: NEVER,
       },
     }
   }
@@ -83,7 +85,12 @@ module bridge_machine {
     val wants = cast.owner == Honest or (cast.owner == Hostile and acts)
     val replaces = state.day >= RELAUNCH and (cast.validators == Absent or cast.owner == Hostile)
     val guardian = if (wants and state.day >= TIMELOCK) cast.owner else cast.guardian
-    { ...state, cast: { ...cast, guardian: guardian, validators: if (wants and replaces) cast.owner else cast.validators } }
+    val validators = if (wants and replaces) cast.owner else cast.validators
+    {
+      ...state,
+      cast: { ...cast, guardian: guardian, validators: validators },
+      relaunched: state.relaunched or (cast.validators == Absent and validators != Absent),
+    }
   }
 
   /// Hostile members choose between a veto and an approval of an honest proposal.
@@ -102,7 +109,7 @@ module bridge_machine {
     val isDue = purpose != Nothing and or {
       byAttesters and byValidators and age >= UNANIMOUS_DELAY,
       byAttesters and not(validatorsOppose) and age >= ABSENCE_DELAY,
-      byValidators and not(attestersOppose) and not(state.ended) and age >= ABSENCE_DELAY,
+      byValidators and not(attestersOppose) and not(state.ended or state.relaunched) and age >= ABSENCE_DELAY,
     }
     if (not(isDue)) state
     else {
@@ -142,6 +149,7 @@ module bridge_machine {
     else {
       ...posted,
       newest: { batch: batch, time: time, forged: forged },
+      relaunched: state.relaunched and batch != posted.tip,
       noted: if (passesNote) { batch: posted.tip, day: state.day } else state.noted,
     }
   }
@@ -201,7 +209,8 @@ module bridge_machine {
   /// Q3, as the trust table states it. This covers the pool's funds after the end.
   invariant onlyListedPairsSteal = s.stolen implies or {
     start.validators == Hostile and start.attesters.hostile >= THRESHOLD and start.guardian != Honest,
-    start.owner == Hostile and start.attesters.hostile >= start.attesters.honest,
+    start.owner == Hostile and start.attesters.hostile >= start.attesters.honest and
+      (start.validators != Absent or start.attesters.honest + start.attesters.hostile >= THRESHOLD),
   }
 
   /// Q4.

@@ -73,7 +73,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     IAndeConsensus private _consensus;
     /// @notice Number of the next message to the rollup.
     uint64 public sent;
-    /// @inheritdoc IExitableBridge
+    /// @notice Whether the bridge has ended, so that funds leave through `exit()`.
     bool public hasEnded;
     bool private _capsTokens;
     uint64 private _l2ChainId;
@@ -249,6 +249,11 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     /// @return lastRecorded Batch of the newest record, or 0.
     function state() external view returns (address consensus, uint64 delay, uint64 strikeTime, uint64 lastRecorded) {
         return (address(_consensus), _delay, struckAt, _newest().batchIndex);
+    }
+
+    /// @inheritdoc IExitableBridge
+    function isCurrent() external view returns (bool) {
+        return !hasEnded && _newest().era == _consensus.era();
     }
 
     /// @inheritdoc Gateway

@@ -78,7 +78,9 @@ contract ConsensusExtension is OwnerSlots, ConsensusViews, Guardian, Parameters 
             && _ask(coordinator_, IAndeSequencerCoordinator.rotationInterval.selector) == _hot.rotationInterval
             && _ask(coordinator_, IAndeSequencerCoordinator.epochLength.selector) == length
             // A chain that was launched without a coordinator began with its genesis.
-            && (firstEpoch == 0 || !_wasLaunched());
+            && (firstEpoch == 0 || !_wasLaunched())
+            // A later epoch could wrap `lastFrozenEpoch` to the 0 of a new contract.
+            && firstEpoch <= type(uint24).max;
         address duties_ = _duties;
         if (duties_ == address(0)) {
             duties_ = address(uint160(_ask(coordinator_, IAndeSequencerCoordinator.duties.selector)));

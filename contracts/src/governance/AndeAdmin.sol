@@ -185,20 +185,20 @@ contract AndeAdmin {
         return ATTESTERS;
     }
 
-    /// @dev After the end nobody has a reason to stay, and the owner can relaunch the chain with validators of its own. The
-    ///      attesters' silence is then no longer enough.
+    /// @dev The owner can relaunch an abandoned chain with validators of its own. The attesters' silence is therefore enough
+    ///      only once they have signed a batch of the new era, and never after the end, when nobody has a reason to stay.
     function _dueAt(Proposal storage proposal) private view returns (uint256) {
         mapping(Party party => bool) storage opposition = opposes[proposal.id];
         if (opposition[Party.Validators] || opposition[Party.Attesters]) return 0;
         (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
         if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
-        return byAttesters || (byValidators && _isBridgeOpen()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+        return byAttesters || (byValidators && _isBridgeCurrent()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
     }
 
-    /// @dev A broken bridge counts as ended, and must not make the proposal that repairs it unreadable.
-    function _isBridgeOpen() private view returns (bool) {
-        (bool ok, bytes memory response) = address(BRIDGE).staticcall(abi.encodeCall(BRIDGE.hasEnded, ()));
-        return ok && response.length == 32 && bytes32(response) == 0;
+    /// @dev A broken bridge is not current, and must not make the proposal that repairs it unreadable.
+    function _isBridgeCurrent() private view returns (bool) {
+        (bool ok, bytes memory response) = address(BRIDGE).staticcall(abi.encodeCall(BRIDGE.isCurrent, ()));
+        return ok && response.length == 32 && uint256(bytes32(response)) == 1;
     }
 
     /// @dev `counts` has one element for each `Vote`.
@@ -226,7 +226,9 @@ contract AndeAdmin {
         for (uint256 i = 0; i < members.length; ++i) {
             ValidatorView memory keys = CONSENSUS.getValidator(members[i].id);
             isMember = isMember || keys.owner == msg.sender || keys.signer == msg.sender;
-            counts[uint8(votes[votes[keys.owner] == Vote.None ? keys.signer : keys.owner])] += members[i].weight;
+            Vote choice = votes[votes[keys.owner] == Vote.None ? keys.signer : keys.owner];
+            // On a stalled chain the epoch outlasts its members' stake, and nobody guards their keys any more.
+            counts[uint8(keys.stake == 0 ? Vote.None : choice)] += members[i].weight;
         }
         needed = (counts[0] + counts[1] + counts[2]) * 2 / 3 + 1;
     }

@@ -15,8 +15,8 @@ interface IExitable {
 /// @title IExitableBridge
 /// @notice The functions of `AndeBridge` that `AndeExit` and `AndeAdmin` call.
 interface IExitableBridge is IExitable {
-    /// @notice Whether the bridge has ended, so that funds leave through `exit()`.
-    function hasEnded() external view returns (bool);
+    /// @notice Whether the bridge has not ended, and its newest record is of the chain's present era.
+    function isCurrent() external view returns (bool);
 
     /// @notice Lets a message take effect that the exit contract has found in the final state. Only that contract may call.
     /// @param message The message. The call reverts if it has been claimed.

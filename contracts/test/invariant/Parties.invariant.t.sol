@@ -58,6 +58,7 @@ contract PartiesInvariants is PartiesHandler {
     /// R144, R199, R200.
     function invariant_Q2_anAbsentPartyIsReplaced() public {
         if (!_makePeace()) return;
+        wait(0);
         for (uint256 i = 0; i < 5; ++i) {
             uint256 snapshot = VM.snapshotState();
             this.outlive(2 ** Math.min(i, 3), i == 4);
@@ -128,7 +129,7 @@ contract PartiesInvariants is PartiesHandler {
         UpgradeableBeacon beacon = tokenFactory.beacon();
         bytes memory fix = abi.encodeCall(beacon.upgradeTo, (beacon.implementation()));
         _repair(address(beacon), abi.encodeCall(beacon.upgradeTo, (drainCode)), fix, delay);
-        if (consensus.launched() && !bridge.hasEnded()) {
+        if (consensus.launched() && bridge.isCurrent()) {
             _repair(address(attesters), upgrading(drainCode), upgrading(bridgeCode.attesters), 14 days);
         }
     }

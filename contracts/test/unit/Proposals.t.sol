@@ -155,7 +155,7 @@ contract ProposalsTest is ProposalFixture {
 
     /// R199.
     function test_approval_doesNotCount_whileItsPartyOpposes() external {
-        uint64 id = propose(address(bridge), upgrading(bridgeCode.bridge));
+        id = propose(address(bridge), upgrading(bridgeCode.bridge));
         decide(id, VALIDATORS, APPROVE);
         address[] memory validators = consensus.getActiveValidators();
         voteAs(validators[0], id, VALIDATORS, VETO);
@@ -191,6 +191,30 @@ contract ProposalsTest is ProposalFixture {
         id = propose(address(target), "");
         decide(id, ATTESTERS, APPROVE);
         _assertExecutesFrom(clock + 14 days);
+    }
+
+    /// R199.
+    function test_execute_afterARelaunch_needsTheAttestersOrTheirRecord() external {
+        pass(DAY);
+        consensus.declareHalt();
+        relaunch();
+        decide(id, VALIDATORS, APPROVE);
+        pass(14 days);
+        assertEq(executionError(id), NOT_APPROVED, "validators that the owner may have seated");
+        record(post(0));
+        assertEq(executionError(id), 0, "the attesters have signed a batch of these validators");
+    }
+
+    /// R200.
+    function test_validatorsWithoutStake_haveNoVote() external {
+        requestExit(1);
+        pass(60 days);
+        id = propose(address(target), "");
+        voteAs(account(1), id, VALIDATORS, APPROVE);
+        assertEq(_count(VALIDATORS, APPROVE), 1000, "while its stake is bonded");
+        VM.prank(account(1));
+        consensus.claimExit(1);
+        assertEq(_count(VALIDATORS, APPROVE), 0, "after it has left with its stake");
     }
 
     /// R199.

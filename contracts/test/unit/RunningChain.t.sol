@@ -62,6 +62,14 @@ contract RunningChainTest is RunningChainFixture {
         new RunningChainCoordinator(address(consensus), (1 << 23) * 600, 1 << 23);
     }
 
+    /// R106.
+    function test_setCoordinator_rejectsAnEpochThatCouldWrap() external {
+        RunningChainCoordinator hostile = new RunningChainCoordinator(address(consensus), FIRST, ERA);
+        VM.mockCall(address(hostile), abi.encodeCall(hostile.firstHeight, ()), abi.encode(600 << 24));
+        VM.expectRevert(abi.encodeWithSelector(CoordinatorMismatch.selector, hostile));
+        consensus.setCoordinator(address(hostile));
+    }
+
     /// R14, R106, R107.
     function test_launch_freezesTheFirstEpochs() external {
         assertEq(consensus.era(), ERA, "bound");

@@ -26,7 +26,7 @@ use foundry_compilers::{
 };
 use serde::Deserialize;
 
-use crate::{gas, layout, root};
+use crate::{gas, layout, root, upgrade};
 
 /// Where the generated files live, from the repository root.
 const ABI_DIR: &str = "crates/base/contracts/abi";
@@ -234,7 +234,12 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
             let text = format!("[\n{}\n]\n", own.join(",\n"));
             texts.insert(format!("{PROFILE_DIR}/{profile}.json"), text);
         }
-        texts.insert(format!("{LAYOUT_DIR}/{name}.txt"), layout);
+        let file = if upgrade::CONTRACTS.contains(&name) {
+            upgrade::check(root, name, &layout)?
+        } else {
+            format!("{LAYOUT_DIR}/{name}.txt")
+        };
+        texts.insert(file, layout);
     }
     for (name, file) in CREATION_CODE {
         let artifact = find(name, file)?;

@@ -8,6 +8,7 @@ mod layout;
 mod load_balancer;
 mod monitoring;
 mod site;
+mod upgrade;
 
 use std::{
     path::{Path, PathBuf},

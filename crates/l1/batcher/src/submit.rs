@@ -155,12 +155,10 @@ impl Submitter {
              retries by itself"
                 .to_owned()
         } else {
-            format!(
-                "The contract will never accept this batch, so only the escape hatch resumes \
-                 posting, and it reorgs out the unposted blocks. Call escapeBatch() on the \
-                 coordinator {coordinator} as described in \
-                 docs/chain-owners/halt-and-relaunch.md#use-the-escape-hatch"
-            )
+            "The contract will never accept this batch, so only the escape hatch resumes \
+             posting, and it reorgs out the unposted blocks. Run `ande recover escape` as \
+             described in docs/chain-owners/halt-and-relaunch.md#use-the-escape-hatch"
+                .to_owned()
         })
     }
 

@@ -60,10 +60,14 @@ impl DataCheck {
         let history = AttesterHistory(&node.store);
         while let Some(newest) = newest_settled_batch(&node.store).await? {
             let view = node.l1.borrow().clone();
-            let Some(bridge) = view.bridge.as_ref().filter(|it| it.error.is_none()) else { break };
+            let Some(bridge) = view.bridge.as_ref() else { break };
             // Nothing can undo a ready record, and the blobs and blocks before it may be pruned.
             let ready = bridge.records.iter().find(|record| record.readyAt <= view.latest_time);
             let up_to = history.checked().await?.max(ready.map_or(0, |it| it.batchIndex.to()));
+            // A check that has begun goes on while the bridge is broken, because blobs expire.
+            if bridge.error.is_some() && up_to == 0 {
+                break;
+            }
             self.0.send_if_modified(|it| std::mem::replace(&mut it.up_to, up_to) != up_to);
             if up_to >= newest || !posted.check(up_to + 1, &view).await? {
                 break;

@@ -153,10 +153,15 @@ impl Recovery {
             (Self::Relaunch, Some(ContractError::AlreadyLaunched(_))) => {
                 never("the chain is not halted; see `ande recover halt`")
             }
-            (Self::Relaunch, Some(ContractError::ParamOutOfBounds(it))) => never(&format!(
-                "a relaunch needs {} validators, but only {} would have a seat; let more register",
-                it.min, it.max
-            )),
+            (Self::Relaunch, Some(ContractError::ParamOutOfBounds(it)))
+                if it.key.starts_with(b"minValidators") =>
+            {
+                never(&format!(
+                    "a relaunch needs {} validators, but only {} would have a seat; let more \
+                     register",
+                    it.min, it.max
+                ))
+            }
             (Self::Relaunch, Some(ContractError::QuorumNotReached(it))) => {
                 let time = return_deadline(deployment).await?;
                 let later = time.map(|time| {

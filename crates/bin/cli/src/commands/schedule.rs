@@ -44,8 +44,7 @@ impl ScheduleArgs {
             let era = consensus.era().call().await?;
             ensure!(
                 era == 0,
-                "the contract is halted: era {era} begins when any account sends relaunch() to {}",
-                consensus.address()
+                "the contract is halted: era {era} begins when someone runs `ande recover relaunch`"
             );
             bail!("the chain is not launched: too few validators are registered");
         }

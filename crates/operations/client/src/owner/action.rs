@@ -58,7 +58,7 @@ async fn describe_admin_call(bridge: &BridgeContracts, input: &[u8]) -> Option<S
         return Some(format!("withdraw proposal {}", call.id));
     }
     let calls = proposeCall::abi_decode_validate(input).ok()?.calls;
-    let calls = proposal::describe(bridge, &calls).await.ok()?;
+    let calls = proposal::describe(bridge, &calls).await;
     let calls: Vec<_> = calls.iter().map(ToString::to_string).collect();
     Some(format!("propose: {}", calls.join("; ")))
 }

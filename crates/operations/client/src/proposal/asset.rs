@@ -12,8 +12,7 @@ use crate::{
     provider::unless_failed,
 };
 
-/// The decimals of ether, which the token factory also assumes for a token without `decimals()`.
-const DECIMALS: u8 = 18;
+const ETHER_DECIMALS: u8 = 18;
 
 /// An asset that the bridge holds.
 #[derive(Clone, Copy, Debug)]
@@ -26,10 +25,11 @@ pub(crate) struct Asset {
 impl Asset {
     /// Reads the decimals of `token`. Without a token, the asset is ether.
     pub(crate) async fn read(l1: &DynProvider, token: Option<Address>) -> Result<Self> {
-        let Some(address) = token else { return Ok(Self { token, decimals: DECIMALS }) };
+        let Some(address) = token else { return Ok(Self { token, decimals: ETHER_DECIMALS }) };
         ensure!(!l1.get_code_at(address).await?.is_empty(), "there is no token at {address} on L1");
         let decimals = unless_failed(AndeToken::new(address, l1).decimals().call().await)?;
-        Ok(Self { token, decimals: decimals.unwrap_or(DECIMALS) })
+        // The failure may be the endpoint's. Counting in the smallest unit never pays too much.
+        Ok(Self { token, decimals: decimals.unwrap_or(0) })
     }
 
     /// Parses a positive amount of whole tokens into the smallest unit.
@@ -41,6 +41,9 @@ impl Asset {
     pub(crate) fn format(self, amount: U256) -> String {
         let whole = format_units(amount, self.decimals);
         match self.token {
+            Some(token) if self.decimals == 0 => {
+                format!("{whole} of the smallest unit of the token {token}")
+            }
             Some(token) => format!("{whole} of the token {token}"),
             None => format!("{whole} ether"),
         }

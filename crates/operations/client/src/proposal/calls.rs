@@ -17,7 +17,7 @@ use eyre::Result;
 use serde::Serialize;
 
 use super::{asset::Asset, contracts::BridgeContracts};
-use crate::provider::unless_failed;
+use crate::{provider::unless_failed, text::plain};
 
 /// A call of a proposal, with its meaning.
 #[derive(Debug, Serialize)]
@@ -28,8 +28,8 @@ pub struct DescribedCall {
     pub data: Bytes,
     /// The call as an imperative phrase.
     pub description: String,
-    /// Whether the description tells all that the call does. It is false for an upgrade to code that
-    /// is not this release's.
+    /// Whether the description tells all that the call does. It is false for a call that
+    /// installs other code than this release's.
     pub recognized: bool,
 }
 
@@ -40,46 +40,50 @@ impl fmt::Display for DescribedCall {
     }
 }
 
-/// Describes the calls of a proposal.
+/// Describes the calls of a proposal. It never fails, because the proposer chooses the contracts that
+/// it reads, and must not be able to prevent a veto.
 pub async fn describe(
     contracts: &BridgeContracts,
     calls: &[AndeAdmin::Call],
-) -> Result<Vec<DescribedCall>> {
+) -> Vec<DescribedCall> {
     let mut described = Vec::new();
     for call in calls {
         let (target, data) = (call.target, call.data.clone());
-        let (description, recognized) = match contracts.as_upgrade(call) {
-            Some((part, code)) => {
-                let is_release = part.is_release_code(contracts.l1(), code).await?;
-                let (name, verb) = (part.name(), if is_release { "is" } else { "is NOT" });
-                let release = concat!("ANDE ", env!("CARGO_PKG_VERSION"));
-                let text =
-                    format!("upgrade {name} to the code at {code}, which {verb} that of {release}");
-                (text, is_release)
+        let raw = format!("call {target} with the calldata {data}");
+        let (description, recognized) = match describe_known(contracts, call).await {
+            Ok(known) => known.unwrap_or((raw, false)),
+            Err(error) => {
+                let reason = plain(&format!("{error:#}"));
+                (format!("{raw}, which could not be checked: {reason}"), false)
             }
-            None => match describe_known(contracts, call).await? {
-                Some(text) => (text, true),
-                None => (format!("call {target} with the calldata {data}"), false),
-            },
         };
         described.push(DescribedCall { target, data, description, recognized });
     }
-    Ok(described)
+    described
 }
 
+/// Returns the description of a known kind of call, and whether it tells all that the call does.
 async fn describe_known(
     contracts: &BridgeContracts,
     call: &AndeAdmin::Call,
-) -> Result<Option<String>> {
+) -> Result<Option<(String, bool)>> {
+    if let Some((part, code)) = contracts.as_upgrade(call) {
+        let is_release = part.is_release_code(contracts.l1(), code).await?;
+        let (name, verb) = (part.name(), if is_release { "is" } else { "is NOT" });
+        let release = concat!("ANDE ", env!("CARGO_PKG_VERSION"));
+        let text = format!("upgrade {name} to the code at {code}, which {verb} that of {release}");
+        return Ok(Some((text, is_release)));
+    }
     if let Some(set) = decode::<setCommitteeCall>(call, Some(*contracts.attesters.address())) {
-        return Ok(describe_committee(&set.members));
+        return Ok(describe_committee(&set.members).map(|text| (text, true)));
     }
     if let Some(set) = decode::<setCoordinatorCall>(call, Some(*contracts.bridge.address())) {
-        return Ok(Some(format!("make the bridge trust the coordinator {}", set.next)));
+        let text = "make the bridge trust a coordinator whose code you must verify yourself";
+        return Ok(Some((format!("{text}: {}", set.next), false)));
     }
     let Some(refund) = decode::<refundCall>(call, contracts.exit) else { return Ok(None) };
     let asset = asset_held_by(contracts, refund.source).await?;
-    Ok(asset.map(|asset| format!("refund {} to {}", asset.format(refund.amount), refund.to)))
+    Ok(asset.map(|it| (format!("refund {} to {}", it.format(refund.amount), refund.to), true)))
 }
 
 /// Accepts only the canonical encoding, so that the contract reads what the description says.

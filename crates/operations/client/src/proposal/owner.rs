@@ -111,7 +111,7 @@ async fn rehearse(
     let results = simulate(l1, *contracts.admin.address(), &raw).await;
     let results =
         results.wrap_err("cannot simulate the calls; use an L1 endpoint with eth_simulateV1")?;
-    for (call, result) in describe(contracts, calls).await?.iter().zip(results) {
+    for (call, result) in describe(contracts, calls).await.iter().zip(results) {
         if let Err(reverted) = result {
             bail!("cannot {}: {reverted}", call.description);
         }

@@ -51,6 +51,9 @@ pub struct Proposal {
     pub due_if_both_approve_at: u64,
     /// When it is due if one party approves it and the other does not oppose it.
     pub due_if_unopposed_at: u64,
+    /// Whether that one approval must be the attesters': the bridge has ended, is broken, or has no
+    /// record of the present era.
+    pub needs_attesters: bool,
     /// When it can no longer be executed.
     pub lapses_at: u64,
     /// Whether it can be executed now.
@@ -145,9 +148,10 @@ pub async fn open_proposal(
         due_at,
         due_if_both_approve_at: proposed_at.saturating_add(UNANIMOUS_DELAY),
         due_if_unopposed_at: proposed_at.saturating_add(ABSENCE_DELAY),
+        needs_attesters: unless_failed(contracts.bridge.isCurrent().call().await)? != Some(true),
         lapses_at: open.lapsesAt.saturating_to(),
         executable: due_at.is_some_and(|time| time <= now),
-        calls: describe(contracts, &open.proposal.calls).await?,
+        calls: describe(contracts, &open.proposal.calls).await,
         validators,
         attesters,
     }))

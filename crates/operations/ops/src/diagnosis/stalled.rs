@@ -127,8 +127,8 @@ fn waiting_for_set(facts: &Facts<'_>, since: &str) -> (Cause, String) {
     };
     if l1.up && !l1.launched && l1.era > 0 {
         let reason = format!(
-            "contract halted: {since}: era {} waits indefinitely until any account sends \
-             relaunch() to {}, which for up to 14 days requires a quorum to have confirmed its \
+            "contract halted: {since}: era {} waits indefinitely until someone runs `ande recover \
+             relaunch` for {}, which for up to 14 days requires a quorum to have confirmed its \
              presence; read docs/chain-owners/halt-and-relaunch.md first",
             l1.era, l1.consensus
         );

@@ -248,7 +248,7 @@ fn the_contract_takes_no_batches_or_is_halted() {
         document["l1"]["last_frozen_epoch"] = Value::Null;
     });
     let address = Address::repeat_byte(9).to_string();
-    expect(&halted, Cause::ContractHalted, &["era 1", "relaunch() to", &address]);
+    expect(&halted, Cause::ContractHalted, &["era 1", "ande recover relaunch", &address]);
 }
 
 #[test]

@@ -139,7 +139,7 @@ impl Rehearsal {
     }
 
     /// Advances the clocks of L1 and of all nodes, and returns how far they are now ahead of the
-    /// machine's clock. A running chain accepts transactions again when this returns.
+    /// machine's clock. A running chain has posted a batch when this returns.
     ///
     /// # Errors
     /// There is no rehearsal, libfaketime is missing, or the duration is out of range.

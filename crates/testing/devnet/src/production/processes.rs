@@ -27,7 +27,7 @@ pub(super) struct Processes {
 }
 
 impl Processes {
-    /// Starts L1's miner and all nodes, and waits until the validators are ready.
+    /// Starts L1's miner and all nodes, and waits until the validators serve clients.
     pub(super) async fn start_chain(
         &mut self,
         layout: &Layout,
@@ -42,7 +42,8 @@ impl Processes {
             self.nodes.push(Process::spawn(&Launch { env: env.to_vec(), ..launch })?);
         }
         for node in &layout.validators {
-            let url = format!("{}/readyz", node.rpc).parse()?;
+            // `/readyz` also fails in a rehearsal of a stalled or ended bridge.
+            let url = format!("{}/lbz", node.rpc).parse()?;
             let http = ande_net::http_client::within([&url], TIMEOUT).build()?;
             wait_until(&format!("{url} reports ready"), READY_TIMEOUT, async || {
                 self.check()?;

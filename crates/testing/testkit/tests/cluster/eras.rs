@@ -83,11 +83,11 @@ async fn chain_goes_on_from_an_escape_batch_with_what_it_consumed() -> Result<()
             ensure!(still.batchIndex == tip.batchIndex, "batch {} passed", still.batchIndex);
 
             let address = cluster.cluster().contracts().coordinator.to_string();
-            let remedy = format!("Call escapeBatch() on the coordinator {address}");
+            let remedy = "Run `ande recover escape`";
             wait_until("the status names the escape", LIMIT, async || {
                 let status = cluster.status(0).await?;
                 let error = status["settlement"]["last_error"].as_str();
-                Ok(error.is_some_and(|error| error.contains(&remedy)).then_some(()))
+                Ok(error.is_some_and(|error| error.contains(remedy)).then_some(()))
             })
             .await?;
             send(cluster, &address, &["escapeBatch()"]).await?;

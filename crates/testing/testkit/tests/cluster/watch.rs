@@ -227,7 +227,7 @@ async fn names_what_the_contracts_do(cluster: &mut TestCluster) -> Result<()> {
     cluster.fund_nodes(0).await?;
     cluster.pass_on_l1(HOUR * 97).await?;
     send(cluster, &consensus, &["declareHalt()"]).await?;
-    wait_cause(cluster, "contract_halted", &["era 1", &consensus, "relaunch()"]).await?;
+    wait_cause(cluster, "contract_halted", &["era 1", &consensus, "ande recover relaunch"]).await?;
     cluster.fund_nodes(100).await?;
     cluster.relaunch(BUSY).await?;
     wait_cause(cluster, "not_stalled", &[]).await.map(|_| ())

@@ -28,9 +28,13 @@ pub(super) fn proposal(proposal: &Proposal) -> String {
         Some(time) => format!("From {}, run: ande proposal execute {id}", date(time)),
         None => format!(
             "Its approvals do not suffice. It is due from {} if both parties approve, and from {} \
-             if one approves and the other does not oppose.",
+             if {}.",
             date(proposal.due_if_both_approve_at),
-            date(proposal.due_if_unopposed_at)
+            date(proposal.due_if_unopposed_at),
+            match proposal.needs_attesters {
+                true => "the attesters approve and the validators do not oppose",
+                false => "one approves and the other does not oppose",
+            }
         ),
     });
     lines.push(format!("It lapses at {}.", date(proposal.lapses_at)));
@@ -40,7 +44,8 @@ pub(super) fn proposal(proposal: &Proposal) -> String {
 fn votes(party: Party, tally: &Tally) -> Vec<String> {
     let Tally { approvals, vetoes, needed, .. } = *tally;
     let state = match (tally.approved, tally.opposes) {
-        (true, _) => "have approved",
+        (true, true) => "approved earlier, but now oppose",
+        (true, false) => "have approved",
         (false, true) => "oppose",
         (false, false) if approvals >= needed => {
             "must repeat one vote while the chain is not halted"

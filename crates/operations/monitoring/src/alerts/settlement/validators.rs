@@ -20,7 +20,7 @@ pub(super) const WAITING_FOR_SET: Alert = Alert {
     ],
     act: &[
         "Run `ande why-stalled`. If the contract is halted, there is no new set until someone \
-         calls `relaunch()`. See [Halt and relaunch](../chain-owners/halt-and-relaunch.md).",
+         runs `ande recover relaunch`. See [Halt and relaunch](../chain-owners/halt-and-relaunch.md).",
         "If batches are late, see AndeBatchLag. The contract freezes the set of epoch N when \
          it accepts the first batch of epoch N - 2.",
         "If batches are accepted but not final, see AndeSettlementNotFinal.",
