@@ -190,6 +190,8 @@ contract PartiesInvariants is PartiesHandler {
             this.act(number);
             invariant_Q8_deadlinesCountL1Time();
         }
+        // The owner may have replaced a hostile guardian, which would leave the choice of a party to chance.
+        cast(number);
         invariant_Q4_noPartyFreezesFunds();
         return bridge.hasEnded();
     }

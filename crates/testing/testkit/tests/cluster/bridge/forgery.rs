@@ -15,10 +15,9 @@ use ande_contracts::{
     batch_header_to_sol, da_pointer_to_sol,
 };
 use ande_deploy::genesis::L2_CHAIN_ID;
-use ande_devnet::cli_binary;
 use ande_primitives::DaPointer;
 use ande_store::BatchRow;
-use ande_testkit::{Plan, TestCluster, run_program};
+use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
@@ -55,11 +54,9 @@ async fn true_blocks_that_are_posted_with_other_data_get_no_attestation() -> Res
 /// Waits until node 1 has cut the batch that the coordinator expects next, and returns it.
 async fn unposted_batch(cluster: &mut TestCluster) -> Result<BatchRow> {
     let index = cluster.coordinator()?.tip().call().await?.batchIndex + 1;
-    let words = ["batches", "--config", "node.toml", "--last", "1", "--json"].map(str::to_owned);
     wait_until("the next batch is cut", BUSY, async || {
-        let listed = run_program(&cli_binary()?, &words, cluster.node(1)?.dir()).await?;
-        let listed: Value = serde_json::from_str(&listed)?;
-        Ok((listed[0]["index"].as_u64() >= Some(index)).then_some(()))
+        let cut = cluster.status(1).await?["batcher"]["last_batch_number"].as_u64();
+        Ok((cut >= Some(index)).then_some(()))
     })
     .await?;
     cluster.kill(1).await?;
