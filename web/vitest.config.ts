@@ -14,7 +14,6 @@ export default defineConfig({
     globalSetup: 'test-support/generate.ts',
     projects: [
       {
-        extends: true,
         test: {
           name: 'unit',
           include: ['**/*.test.ts'],
@@ -22,7 +21,6 @@ export default defineConfig({
         },
       },
       {
-        extends: true,
         test: {
           name: 'live',
           include: ['**/*.live.test.ts'],

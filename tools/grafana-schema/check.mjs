@@ -27,7 +27,15 @@ const faults = [
 // The prefix has no line break, so errors have the line numbers of the JSON file.
 const prefix = "import type { Dashboard } from './dashboard'; export const it: Dashboard = ";
 const sources = new Map([...dashboards, ...faults].map((it, index) => [path(`${index}.ts`), it]));
-const options = { strict: true, noEmit: true, skipLibCheck: true, types: [], lib: ['lib.es2022.d.ts'] };
+const options = {
+  strict: true,
+  noEmit: true,
+  skipLibCheck: true,
+  types: [],
+  lib: ['lib.es2022.d.ts'],
+  // The package's `exports` find no types for an import without a file extension.
+  resolvePackageJsonExports: false,
+};
 const host = ts.createCompilerHost(options);
 host.readFile = (file) => (sources.has(file) ? prefix + sources.get(file).text : ts.sys.readFile(file));
 const program = ts.createProgram([...sources.keys()], options, host);

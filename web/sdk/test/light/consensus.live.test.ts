@@ -241,7 +241,7 @@ describe('the head', () => {
   })
 
   it("rejects a replayed head below L1's last batch", async () => {
-    await expect.poll(settledHeight).toBeGreaterThan(1n)
+    await expect.poll(() => settledHeight()).toBeGreaterThan(1n)
     const replayed = await certificateAt((await settledHeight()) - 1n)
     const client = lightClient(
       devnet,
@@ -292,7 +292,7 @@ describe('a second block that a quorum has signed in another round', () => {
       outcome(lightClient(devnet, twins(blockNumber), options).getBalance({ address, blockNumber }))
     expect(await balance(unsettled)).toBe('accepted')
 
-    await expect.poll(settledHeight).toBeGreaterThanOrEqual(blockNumber)
+    await expect.poll(() => settledHeight()).toBeGreaterThanOrEqual(blockNumber)
     const client = () => lightClient(devnet, twins(blockNumber))
     // For this client that batch is not final yet, so the safe block is above the finalized one.
     const depth = Number((await l1.getBlockNumber()) - firstL1Block)
