@@ -9,8 +9,8 @@
 #     --build-arg PROGRAMS=built-before --build-arg BASE=debian:bookworm-slim DIRECTORY-OF-THE-PROGRAMS
 #
 # To run the signer, pass `--entrypoint ande-signer --no-healthcheck` and mount a volume at /var/lib/ande-signer.
-ARG RUST=rust:1.95-bookworm
-ARG NODE=node:20-bookworm-slim
+ARG RUST=rust:1.100-bookworm
+ARG NODE=node:26-bookworm-slim
 ARG BASE=gcr.io/distroless/cc-debian12:nonroot
 ARG PROGRAMS=from-source
 

@@ -7,7 +7,7 @@ use eyre::{Result, bail};
 use crate::steps::{root, step, succeeds};
 
 /// Oldest Node.js that the contract tools run on.
-const NODE_MAJOR: u32 = 20;
+const NODE_MAJOR: u32 = 26;
 
 /// The browser that tests the status page and the documentation site.
 pub(crate) const BROWSER: &str = "chromium-headless-shell";

@@ -70,9 +70,9 @@ contract TokenMetadataTest is BridgeFixture {
         while (valid < text.length) {
             uint256 point = uint8(text[valid]);
             uint256 size = 0;
-            while (point & (0x80 >> size) != 0) ++size;
+            while (point & (uint256(0x80) >> size) != 0) ++size;
             if (size == 1 || size > 4) return valid;
-            point &= 0x7f >> size;
+            point &= uint256(0x7f) >> size;
             for (uint256 i = 1; i < size; ++i) {
                 if (valid + i >= text.length || uint8(text[valid + i]) >> 6 != 2) return valid;
                 point = point << 6 | uint8(text[valid + i]) & 0x3f;

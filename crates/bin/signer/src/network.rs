@@ -1,7 +1,6 @@
 //! Dials nodes, accepts nodes, and passes their requests to the service.
 
 use std::{
-    convert::Infallible,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -34,7 +33,7 @@ pub(crate) async fn start(
     config: &Config,
     identity: Identity,
     service: Service,
-) -> Result<JoinSet<Infallible>> {
+) -> Result<JoinSet<!>> {
     let (service, mut tasks) = (Arc::new(Mutex::new(service)), JoinSet::new());
     if let Some(address) = config.listen {
         let listener = Listener::bind(address, identity.clone()).await;
@@ -48,7 +47,7 @@ pub(crate) async fn start(
     Ok(tasks)
 }
 
-async fn accept(mut listener: Listener, service: Shared) -> Infallible {
+async fn accept(mut listener: Listener, service: Shared) -> ! {
     let (mut connections, mut last_rejected) = (JoinSet::new(), None);
     loop {
         let accepted = listener.accept().await;
@@ -66,7 +65,7 @@ async fn accept(mut listener: Listener, service: Shared) -> Infallible {
     }
 }
 
-async fn dial(address: String, identity: Identity, service: Shared) -> Infallible {
+async fn dial(address: String, identity: Identity, service: Shared) -> ! {
     let mut last_error = None;
     loop {
         let error = match identity.dial(&address).await {

@@ -46,7 +46,7 @@ fn check_purpose(config: &Config, transaction: &L1Transaction) -> Result<(), &'s
         (*to == payout && input.is_empty())
             || (*to == FUND && value.is_zero() && input[..] == withdrawal)
     });
-    is_payout.then_some(()).ok_or(
+    is_payout.ok_or(
         "on the rollup the signer pays only one account: set payout in signer.toml to the \
          recipient, and restart the signer",
     )

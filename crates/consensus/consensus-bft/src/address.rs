@@ -44,7 +44,7 @@ pub(crate) fn node_id(peer: &PeerId) -> Option<NodeId> {
 pub(crate) fn host_and_port(address: &str) -> Result<(String, u16), AddressError> {
     let malformed = || AddressError::Form(address.to_owned());
     let (host, port) = address.rsplit_once(':').ok_or_else(malformed)?;
-    let host = host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host);
+    let host = host.strip_circumfix('[', ']').unwrap_or(host);
     let port: u16 = port.parse().map_err(|_| malformed())?;
     if host.is_empty() || port == 0 {
         return Err(malformed());

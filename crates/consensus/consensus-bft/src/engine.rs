@@ -244,7 +244,7 @@ mod tests {
         let (service, mut actors) = engine.start(chain()).await.unwrap();
         actors.fail_safety("told to");
         let result = service.run(&mut actors, CancellationToken::new()).await;
-        assert!(matches!(result, Err(EngineError::Stopped(_))), "{result:?}");
+        std::assert_matches!(result, Err(EngineError::Stopped(_)));
         actors.stop().await;
     }
 

@@ -295,7 +295,7 @@ mod tests {
         );
         let endpoint = Endpoint::new(&url, Duration::from_secs(60)).unwrap();
         let answer: Result<U64, _> = endpoint.send("eth_call", ()).await;
-        assert!(matches!(answer, Err(L1Error::Reverted(_))), "{answer:?}");
+        std::assert_matches!(answer, Err(L1Error::Reverted(_)));
     }
 
     #[test]

@@ -30,8 +30,9 @@ pub(super) fn layers(
     }
     let text =
         read_config(file).map_err(|source| ConfigError::Read { file: file.into(), source })?;
+    // Scripts produce an empty variable from every unset `${NAME}`.
     let environment =
-        Env::prefixed("ANDE_").filter(|key| !is_foreign(key.as_str()) && !is_empty(key.as_str()));
+        Env::prefixed("ANDE_").ignore_empty(true).filter(|key| !is_foreign(key.as_str()));
     let environment = environment.split("__");
     let retyped = retyped(environment.metadata(), environment.iter());
     let (mut data, mut notices) = (Toml::string(&text).data(), Vec::new());
@@ -57,12 +58,6 @@ pub(super) fn layers(
 #[must_use]
 pub fn is_variable(name: &str) -> bool {
     name.starts_with("ANDE_") || l2_variables::is_l2_variable(name)
-}
-
-/// Returns whether `ANDE_<key>` is empty. Empty variables are ignored, because scripts produce them
-/// from every unset `${NAME}`.
-fn is_empty(key: &str) -> bool {
-    std::env::var_os(format!("ANDE_{key}")).is_some_and(|value| value.is_empty())
 }
 
 /// Converts variables whose inferred type does not fit their key. For example, `007` can be a name

@@ -131,7 +131,20 @@ pub enum ConfigError {
 
 impl From<figment::Error> for ConfigError {
     fn from(error: figment::Error) -> Self {
-        let text = ande_util::secrets::toml_error(&error).replace("key \"default.", "key \"");
+        // figment's own message also lists profiles and the defaults, which users never see.
+        let mut text = error.kind.to_string();
+        let is_users =
+            |layer: &&figment::Metadata| layer.name != std::any::type_name::<RawConfig>();
+        if let Some(layer) = error.origins().iter().map(|it| &*it.metadata).find(is_users) {
+            if !error.path.is_empty() {
+                let key = layer.interpolate(&figment::Profile::Default, &error.path);
+                text += &format!(" for key {:?}", key.trim_start_matches("default."));
+            }
+            let file = layer.source.as_ref().and_then(figment::Source::file_path);
+            let file = file.map(|path| format!("{} ", path.display())).unwrap_or_default();
+            text += &format!(" in {file}{}", layer.name);
+        }
+        let text = ande_util::secrets::toml_error(&text);
         Self::Parse(text + &migration_hints::key_hint(&error))
     }
 }

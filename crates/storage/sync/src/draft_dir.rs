@@ -102,7 +102,7 @@ mod tests {
         check_vacant(&dir.path().join("nowhere")).unwrap();
         std::fs::write(dir.path().join("lock"), "").unwrap();
         let refused = check_vacant(dir.path());
-        assert!(matches!(refused, Err(DataDirError::Occupied(_))), "{refused:?}");
+        std::assert_matches!(refused, Err(DataDirError::Occupied(_)));
     }
 
     #[test]

@@ -333,7 +333,7 @@ pub(crate) mod tests {
         config.l1.timeout = std::time::Duration::from_millis(50);
         let (genesis, kept) = (EvmGenesis::from_json(GENESIS).unwrap(), StateOptions::default());
         let unread = Forks::open(&genesis, &kept, &config, &store).await;
-        assert!(matches!(unread, Err(SyncError::UnreadForks(_))), "{unread:?}");
+        std::assert_matches!(unread, Err(SyncError::UnreadForks(_)));
 
         let locked_in = vec![(Fork::Prague.name().to_owned(), 500)];
         let read = ContractForks { block: 7, locked_in, announced: None };
@@ -382,6 +382,6 @@ pub(crate) mod tests {
         Forks::check(&EvmGenesis::from_json(GENESIS).unwrap(), &chain).await.unwrap();
         let prague = GENESIS.replace("\"cancunTime\"", "\"pragueTime\": 0, \"cancunTime\"");
         let checked = Forks::check(&EvmGenesis::from_json(&prague).unwrap(), &chain).await;
-        assert!(matches!(checked, Err(SyncError::ForkChanged { .. })), "{checked:?}");
+        std::assert_matches!(checked, Err(SyncError::ForkChanged { .. }));
     }
 }

@@ -98,7 +98,7 @@ impl Chain {
             is_next
         });
         match stored.await {
-            Ok(is_next) => is_next.then_some(()).ok_or_else(moved),
+            Ok(is_next) => is_next.ok_or_else(moved),
             Err(error) => Err(Verdict::Unknown(error.to_string())),
         }
     }

@@ -184,7 +184,7 @@ impl World {
                     (*kind, *of) == (VoteKind::Prevote, hash) && self.is_quorum(set, *keys)
                 });
             let detail = || format!("n{node} believes a false lock round of {hash:#}");
-            is_justified.then_some(()).ok_or_else(|| (Invariant::Locking, detail()))
+            is_justified.ok_or_else(|| (Invariant::Locking, detail()))
         });
     }
 

@@ -32,8 +32,10 @@ const libraries = {
   },
 
   async hardhat() {
-    process.env.HARDHAT_CONFIG = new URL('hardhat.config.cjs', import.meta.url).pathname;
-    const {provider} = (await import('hardhat')).default.network;
+    const {createHardhatRuntimeEnvironment} = await import('hardhat/hre');
+    const config = {networks: {rollup: {type: 'http', url, accounts: [richKey, newKey]}}};
+    const {network} = await createHardhatRuntimeEnvironment(config, {}, import.meta.dirname);
+    const {provider} = await network.create('rollup');
     const ask = (method, ...params) => provider.request({method, params});
     const hex = (number) => `0x${number.toString(16)}`;
     const send = async (request) => {

@@ -1,7 +1,6 @@
 //! The accept loop, with connection limits, header timeouts and graceful shutdown.
 
 use std::{
-    convert::Infallible,
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -126,7 +125,7 @@ impl<A: Answer> Running<A> {
             // future.
             let request = prepare(request.map(Body::new), &client);
             let (server, close) = (server.clone(), close.clone());
-            async move { Ok::<_, Infallible>(server.respond(request, &client, &close).await) }
+            async move { Ok::<_, !>(server.respond(request, &client, &close).await) }
         });
         let limits = &self.capacity.limits;
         // hyper waits without a timeout for the bytes that distinguish HTTP/1 from HTTP/2.

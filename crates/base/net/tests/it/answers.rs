@@ -132,7 +132,7 @@ async fn a_man_in_the_middle_cannot_change_status_or_body() {
     // An empty success passes unchanged through the proxy.
     peer.send_transactions(&target, &[Bytes::from_static(b"tx")]).await.unwrap();
     let refused = peer.send_transactions(&target, &[Bytes::from_static(b"full")]).await;
-    assert!(matches!(refused, Err(PeerError::BadSignature { .. })), "{refused:?}");
+    std::assert_matches!(refused, Err(PeerError::BadSignature { .. }));
     let refused = peer.request_checkpoint(&target, &batch(1)).await;
-    assert!(matches!(refused, Err(PeerError::BadSignature { .. })), "{refused:?}");
+    std::assert_matches!(refused, Err(PeerError::BadSignature { .. }));
 }

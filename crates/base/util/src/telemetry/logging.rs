@@ -85,7 +85,7 @@ mod tests {
     fn filters_are_checked() {
         assert!(parse_filter("info,ande_l1=debug").is_ok());
         let refused = parse_filter("info,ande_l1=loud");
-        assert!(matches!(refused, Err(TelemetryError::Filter { .. })), "{refused:?}");
+        std::assert_matches!(refused, Err(TelemetryError::Filter { .. }));
     }
 
     #[test]

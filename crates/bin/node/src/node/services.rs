@@ -118,6 +118,6 @@ mod tests {
         services.spawn_steady("deaf", std::future::pending());
         services.spawn("eras", async { Err(NodeError::NewEra(Era(1))) });
         let outcome = tokio::time::timeout(crate::node::STOP_TIMEOUT, services.supervise()).await;
-        assert!(matches!(outcome, Ok(Err(NodeError::NewEra(Era(1))))), "{outcome:?}");
+        std::assert_matches!(outcome, Ok(Err(NodeError::NewEra(Era(1)))));
     }
 }

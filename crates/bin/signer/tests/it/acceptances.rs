@@ -77,7 +77,7 @@ async fn the_signer_signs_acceptances_only_for_the_lease_holder() {
     let signature = node.sign(&domain(), statement()).await.unwrap();
     assert_eq!(signature.recover(statement().digest(&domain())), Ok(signer.validator));
     let other = signer.client().await.call(Call::Statement(statement())).await;
-    assert!(matches!(other, Response::Standby(_)), "{other:?}");
+    std::assert_matches!(other, Response::Standby(_));
 }
 
 #[tokio::test]

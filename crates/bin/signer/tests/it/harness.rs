@@ -66,7 +66,7 @@ impl Signer {
         signer.init(&[]).await;
         signer.start(&[]);
         let imported = signer.client().await.import(&validator_key(), records).await;
-        assert!(matches!(imported, Response::Done), "{imported:?}");
+        std::assert_matches!(imported, Response::Done);
         signer
     }
 
@@ -142,7 +142,7 @@ impl Signer {
     pub async fn active_client(&self) -> Client {
         let mut client = self.client().await;
         let claimed = client.claim().await;
-        assert!(matches!(claimed, Response::Done), "{claimed:?}");
+        std::assert_matches!(claimed, Response::Done);
         client
     }
 }

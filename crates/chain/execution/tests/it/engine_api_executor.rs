@@ -611,7 +611,7 @@ async fn a_real_client_that_stands_still_or_lost_everything_comes_back() {
     let payload = pair.next().await;
     assert_syncing(&pair.validate(&payload).await, "timed out after");
     let health = pair.executor.status().borrow().health.clone();
-    assert!(matches!(health, ClientHealth::Down(_)), "{health:?}");
+    std::assert_matches!(health, ClientHealth::Down(_));
     pair.number -= 1;
     for _ in 0..5 {
         pair.adopt().await;

@@ -95,7 +95,7 @@ async fn crosses(
     node.commit(&last).await;
     let wrong = with_header(&last, |header| header.state_root.0[0] ^= 1);
     let verdict = client().new_payload(&wrong, &node.receipts(blocks + 3).requests).await;
-    assert!(matches!(verdict, Ok(ExecutionClientVerdict::Invalid(_))), "{verdict:?}");
+    std::assert_matches!(verdict, Ok(ExecutionClientVerdict::Invalid(_)));
     made
 }
 

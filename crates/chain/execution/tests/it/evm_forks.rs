@@ -144,7 +144,7 @@ async fn a_system_contract_that_cannot_be_read_says_nothing_against_a_block() {
 
     let node = Node { executor: open(dir.path(), genesis, Arc::new(NoSenders)), dir };
     let judged = node.executor.validate(&node.attributes().await, &block).await;
-    assert!(matches!(judged, Err(ExecutionError::State(_))), "{judged:?}");
+    std::assert_matches!(judged, Err(ExecutionError::State(_)));
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -70,5 +70,5 @@ async fn a_validator_gives_a_block_up_when_another_is_decided() {
     };
     let both = async { tokio::join!(executor.validate(&attributes, &slow), decide) };
     let (status, ()) = tokio::time::timeout(LIMIT, both).await.expect("it goes on");
-    assert!(matches!(status, Ok(PayloadStatus::Syncing(_))), "{status:?}");
+    std::assert_matches!(status, Ok(PayloadStatus::Syncing(_)));
 }

@@ -2,7 +2,6 @@
 
 use std::{
     collections::VecDeque,
-    convert::Infallible,
     fmt,
     ops::Range,
     sync::{Arc, atomic::Ordering},
@@ -99,7 +98,7 @@ impl Search {
 
     fn step_in_memory(&self, block: &IndexedBlock) -> Option<Step> {
         let lists = self.query.clauses.iter().map(|clause| {
-            Ok::<_, Infallible>(clause.iter().flat_map(|term| block.positions(*term)).collect())
+            Ok::<_, !>(clause.iter().flat_map(|term| block.positions(*term)).collect())
         });
         let Ok(matches) = postings::intersect(lists);
         (!matches.is_empty()).then(|| Step::Read {

@@ -1,6 +1,6 @@
 //! Assigns requests to routes and to threads.
 
-use std::{convert::Infallible, sync::Arc};
+use std::sync::Arc;
 
 use ande_net::http_server::{Answer, Client, Shed};
 use axum::{
@@ -37,7 +37,7 @@ pub(super) struct Front<R> {
 
 impl<R> Answer for Front<R>
 where
-    R: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    R: Service<Request, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     R::Future: Send,
 {
     async fn answer(&self, request: Request, client: &Client) -> Response {
@@ -61,7 +61,7 @@ where
 impl<R> Front<R> {
     async fn on_client_threads(
         &self,
-        work: impl Future<Output = Result<Response, Infallible>> + Send + 'static,
+        work: impl Future<Output = Result<Response, !>> + Send + 'static,
     ) -> Response {
         match AbortOnDropHandle::new(self.clients.spawn(work)).await {
             Ok(Ok(response)) => response,
@@ -76,7 +76,7 @@ async fn route(
     context: Arc<Context>,
     request: Request,
     client: Client,
-) -> Result<Response, Infallible> {
+) -> Result<Response, !> {
     let (parts, body) = routes.oneshot(request).await?.into_parts();
     let Ok(body) = axum::body::to_bytes(body, usize::MAX).await else {
         return Ok(StatusCode::INTERNAL_SERVER_ERROR.into_response());

@@ -1,6 +1,6 @@
 //! JSON-RPC over HTTP and WebSocket, as a service for one path.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use ande_net::http_server::{Client, Room, Shed, Unread, Unsent};
 use axum::{
@@ -34,7 +34,7 @@ const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// Silence after which it is closed.
 const PING_LIMIT: Duration = Duration::from_secs(75);
 
-type RpcResponse = Result<Response, Infallible>;
+type RpcResponse = Result<Response, !>;
 
 /// The service, and the handle that ends its WebSocket sessions.
 pub(super) fn json_rpc(
@@ -44,7 +44,7 @@ pub(super) fn json_rpc(
         impl tower::Service<
             Request,
             Response = Response,
-            Error = Infallible,
+            Error = !,
             Future = impl Future<Output = RpcResponse> + Send + 'static + use<>,
         >
         + Clone

@@ -23,8 +23,6 @@ mod rest;
 mod threads;
 mod transaction_batch;
 
-use std::convert::Infallible;
-
 use ande_net::http_server::{Limits, Server};
 use ande_util::telemetry::Gauge;
 use axum::{extract::Request, http::StatusCode, response::Response};
@@ -54,7 +52,7 @@ async fn serve<R>(
     open: Gauge,
     shutdown: CancellationToken,
 ) where
-    R: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    R: Service<Request, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     R::Future: Send,
 {
     let services = &front.context.services;

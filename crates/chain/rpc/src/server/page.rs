@@ -1,7 +1,5 @@
 //! The page of a node for people: `/` of the ops listener. It shows the document of `/status`.
 
-use std::convert::Infallible;
-
 use axum::{
     Router,
     extract::Request,
@@ -40,14 +38,14 @@ pub(crate) fn before<R>(
 ) -> impl Service<
     Request,
     Response = Response,
-    Error = Infallible,
-    Future = impl Future<Output = Result<Response, Infallible>> + Send,
+    Error = !,
+    Future = impl Future<Output = Result<Response, !>> + Send,
 > + Clone
 + Send
 + Sync
 + 'static
 where
-    R: Service<Request, Response = Response, Error = Infallible> + Clone + Send + Sync + 'static,
+    R: Service<Request, Response = Response, Error = !> + Clone + Send + Sync + 'static,
     R::Future: Send,
 {
     tower::service_fn(move |request: Request| {

@@ -78,15 +78,12 @@ async fn serve(
         return StatusCode::NOT_FOUND.into_response();
     };
     *request.uri_mut() = uri;
-    // `ServeDir` would also answer 304 after a rollback to an older file.
-    let cached = request.headers_mut().remove(header::IF_MODIFIED_SINCE);
+    // Only the ETag counts: by date, `ServeDir` would also answer 304 after a rollback to an older file.
+    request.headers_mut().remove(header::IF_MODIFIED_SINCE);
     let Ok(file) = files.oneshot(request).await;
     let length = file.headers().get(header::CONTENT_LENGTH);
     if length.and_then(|length| length.to_str().ok()?.parse().ok()) > Some(MAX_FILE_BYTES) {
         return StatusCode::NOT_FOUND.into_response();
-    }
-    if cached.is_some() && cached.as_ref() == file.headers().get(header::LAST_MODIFIED) {
-        return (HEADERS, StatusCode::NOT_MODIFIED).into_response();
     }
     (HEADERS, file).into_response()
 }
@@ -119,9 +116,11 @@ mod tests {
         dir
     }
 
-    async fn request(dir: &Path, path: &str, since: &str) -> Response {
-        let request =
-            Request::get(path).header(header::IF_MODIFIED_SINCE, since).body(Body::empty());
+    async fn request(dir: &Path, path: &str, tag: &str) -> Response {
+        let request = Request::get(path)
+            .header(header::IF_NONE_MATCH, tag)
+            .header(header::IF_MODIFIED_SINCE, "Fri, 01 Jan 2100 00:00:00 GMT")
+            .body(Body::empty());
         Portal::load(dir).unwrap().router().oneshot(request.unwrap()).await.unwrap()
     }
 
@@ -139,12 +138,12 @@ mod tests {
 
         let script = request(dir.path(), "/portal/app.js", "").await;
         assert_eq!(script.headers()[header::CONTENT_TYPE], "text/javascript");
-        let since = script.headers()[header::LAST_MODIFIED].to_str().unwrap();
-        assert_eq!(request(dir.path(), "/portal/app.js", since).await.status(), 304);
+        let tag = script.headers()[header::ETAG].to_str().unwrap();
+        assert_eq!(request(dir.path(), "/portal/app.js", tag).await.status(), 304);
         let file = fs::File::create(dir.path().join("app.js")).unwrap();
         for time in [SystemTime::now() + Duration::from_secs(2), SystemTime::UNIX_EPOCH] {
             file.set_modified(time).unwrap();
-            assert_eq!(request(dir.path(), "/portal/app.js", since).await.status(), 200);
+            assert_eq!(request(dir.path(), "/portal/app.js", tag).await.status(), 200);
         }
     }
 

@@ -6,7 +6,7 @@ use alloy_primitives::{Address, B256, Bytes, TxKind, U64, bytes};
 use ande_execution::state::StateOptions;
 use ande_primitives::Height;
 use ande_rpc::{RpcApis, RpcLimits, index::Indexer};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use serde_json::{Value, json};
 use tokio_util::sync::DropGuard;
 

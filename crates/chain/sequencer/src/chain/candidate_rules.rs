@@ -187,7 +187,7 @@ mod tests {
         let back = candidate(&start(), Round(0));
         let position = ForcedPosition { up_to: 1, acc: B256::ZERO };
         let verdict = check_candidate(CHAIN, &start(), position, &back);
-        assert!(matches!(verdict, Err(Verdict::Invalid(_))), "{verdict:?}");
+        std::assert_matches!(verdict, Err(Verdict::Invalid(_)));
     }
 
     #[test]

@@ -19,7 +19,6 @@ mod roster;
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
-    convert::Infallible,
     sync::Arc,
     time::Duration,
 };
@@ -171,7 +170,7 @@ impl PeerDirectory {
     }
 
     /// Serves one roster after the other. A slow peer does not delay a change of the roster.
-    async fn track(&self, mut l1: watch::Receiver<L1View>, role: Role) -> Infallible {
+    async fn track(&self, mut l1: watch::Receiver<L1View>, role: Role) -> ! {
         let (mut roster, view) = (Roster::default(), l1.clone());
         loop {
             self.publish(&roster, role);
@@ -210,7 +209,7 @@ impl PeerDirectory {
         roster.inspect_err(|error| warn!(%error, "cannot read the validator sets")).ok()
     }
 
-    async fn keep_adapting(&self, roster: &Roster, role: Role) -> Infallible {
+    async fn keep_adapting(&self, roster: &Roster, role: Role) -> ! {
         loop {
             tokio::time::sleep(POLICY_INTERVAL).await;
             self.adapt_policy(roster).await;
@@ -230,12 +229,7 @@ impl PeerDirectory {
         self.client.policy().adapt(own.map(|it| &it.target.url), &members).await;
     }
 
-    async fn keep_greeting(
-        &self,
-        roster: &Roster,
-        role: Role,
-        l1: &watch::Receiver<L1View>,
-    ) -> Infallible {
+    async fn keep_greeting(&self, roster: &Roster, role: Role, l1: &watch::Receiver<L1View>) -> ! {
         if role == (Role::Follower { greets: false }) {
             return std::future::pending().await;
         }

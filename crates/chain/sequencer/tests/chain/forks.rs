@@ -88,7 +88,7 @@ async fn from_its_stop_on_a_node_neither_builds_nor_votes_nor_follows() {
     let block = candidate(block, Round(0));
     stop_at(time);
     for verdict in [b.chain.validate(&start, &block).await, b.chain.adopt(&start, &block).await] {
-        assert!(matches!(&verdict, Verdict::Unknown(text) if text.ends_with("why")), "{verdict:?}");
+        std::assert_matches!(&verdict, Verdict::Unknown(text) if text.ends_with("why"));
     }
     let turn = Turn { start: start.clone(), round: Round(0) };
     assert!(b.chain.build(&turn, Instant::now() + DEADLINE).await.is_err());

@@ -71,7 +71,7 @@ async fn what_cannot_be_journaled_displaces_nothing() {
     // They replace the first, evict the others, and replace each other.
     let new = [dearer(2), wallet(2).tip(0, 7), wallet(3).tip(0, 7), dearer(3)];
     for taken in node.pool.take(new.to_vec()).await {
-        assert!(matches!(&taken, Err(Refusal::Node(why)) if why.contains("journal")), "{taken:?}");
+        std::assert_matches!(&taken, Err(Refusal::Node(why)) if why.contains("journal"));
     }
     assert_eq!((has(&node, &old), has(&node, &new)), ([true; 3], [false; 4]));
 }

@@ -117,7 +117,7 @@ async fn a_peer_that_sends_rubbish_is_cut_off_and_others_are_not() {
     let cut_off = outcomes.iter().skip_while(|outcome| refused(outcome));
     assert!(cut_off.clone().count() > 2_000, "one handful is judged");
     for outcome in cut_off {
-        assert!(matches!(outcome, Err(SubmitError::Unavailable(_))), "{outcome:?}");
+        std::assert_matches!(outcome, Err(SubmitError::Unavailable(_)));
     }
     let good = wallet(1).tip(0, 1);
     assert_eq!(ingress.submit_from(peer(3), bytes_of(&[&good])).await, [Ok(keccak256(&good))]);

@@ -95,7 +95,7 @@ async fn another_node_validates_stores_and_commits_the_block() {
     let mut foreign = block.clone();
     foreign.transactions = vec![transaction(1, 1)].into();
     let verdict = b.chain.validate(&start, &candidate(foreign, Round(0))).await;
-    assert!(matches!(verdict, Verdict::Invalid(_)), "{verdict:?}");
+    std::assert_matches!(verdict, Verdict::Invalid(_));
 
     for node in [&a, &b] {
         node.chain.commit(certify(block.clone(), Round(0))).await.unwrap();

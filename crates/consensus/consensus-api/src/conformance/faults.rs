@@ -173,7 +173,7 @@ pub async fn stops_when_a_commit_fails(factory: Arc<dyn EngineFactory>) {
     cluster.wait_height(&ALL, 2).await;
     cluster.chain(2).set_commit_fault(Some(CommitFault::AfterStoring));
     let halt = cluster.next_halt().await;
-    assert!(matches!(halt, (2, EngineError::Application(_))), "{halt:?}");
+    std::assert_matches!(halt, (2, EngineError::Application(_)));
     cluster.chain(2).set_commit_fault(None);
     let tip = cluster.chain(2).tip().0;
     cluster.wait_height(&[0, 1, 3], tip + 2).await;
@@ -196,7 +196,7 @@ pub async fn keeps_what_was_committed(factory: Arc<dyn EngineFactory>) {
         let halted = [cluster.next_halt().await.0, cluster.next_halt().await.0];
         for index in ALL.into_iter().filter(|index| !halted.contains(index)) {
             let end = cluster.stop(index).await;
-            assert!(matches!(end, Ok(()) | Err(EngineError::Application(_))), "{end:?}");
+            std::assert_matches!(end, Ok(()) | Err(EngineError::Application(_)));
         }
         for index in ALL {
             cluster.chain(index).set_commit_fault(None);
@@ -287,7 +287,7 @@ pub async fn stops_when_the_guard_fails(factory: Arc<dyn EngineFactory>) {
     cluster.wait_height(&ALL, 2).await;
     cluster.signer(1).set_mode(SignerMode::Broken);
     let halt = cluster.next_halt().await;
-    assert!(matches!(halt, (1, EngineError::Stopped(_))), "{halt:?}");
+    std::assert_matches!(halt, (1, EngineError::Stopped(_)));
     let tip = cluster.chain(0).tip().0;
     cluster.wait_height(&[0, 2, 3], tip + 3).await;
     cluster.signer(1).set_mode(SignerMode::Guarded);

@@ -5,7 +5,6 @@
 
 use std::{
     collections::{HashMap, HashSet},
-    convert::Infallible,
     net::IpAddr,
     task::{Context, Poll},
     time::Instant,
@@ -118,7 +117,7 @@ fn network_of(address: &Multiaddr) -> Option<IpAddr> {
 
 impl NetworkBehaviour for Slots {
     type ConnectionHandler = dummy::ConnectionHandler;
-    type ToSwarm = Infallible;
+    type ToSwarm = !;
 
     fn handle_pending_inbound_connection(
         &mut self,
@@ -192,7 +191,7 @@ impl NetworkBehaviour for Slots {
         match event {}
     }
 
-    fn poll(&mut self, _: &mut Context<'_>) -> Poll<ToSwarm<Infallible, THandlerInEvent<Self>>> {
+    fn poll(&mut self, _: &mut Context<'_>) -> Poll<ToSwarm<!, THandlerInEvent<Self>>> {
         Poll::Pending
     }
 }

@@ -264,7 +264,7 @@ mod tests {
             let (WalMsg::Flush(reply) | WalMsg::Append(_, _, reply)) = message else {
                 return Err("not expected".into());
             };
-            let written = self.0.then_some(()).ok_or_else(|| std::io::Error::other("full").into());
+            let written = self.0.ok_or_else(|| std::io::Error::other("full").into());
             Ok(reply.send(written).map_err(|_| "nobody waits")?)
         }
     }

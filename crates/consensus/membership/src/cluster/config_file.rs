@@ -8,10 +8,6 @@ use ande_util::{
     secrets::toml_error,
     text_file::{read_config, replace_text},
 };
-use figment::{
-    Figment,
-    providers::{Format as _, Toml},
-};
 use serde::{Deserialize, de::IgnoredAny};
 
 /// Appends the clusters that the configuration file lacks.
@@ -47,6 +43,6 @@ fn count(text: &str) -> Result<usize, Error> {
     struct Clusters {
         cluster: Vec<IgnoredAny>,
     }
-    let read = Figment::from(Toml::string(text)).extract::<Clusters>();
+    let read = toml::from_str::<Clusters>(text);
     Ok(read.map_err(|error| Error::other(toml_error(&error)))?.cluster.len())
 }

@@ -190,10 +190,7 @@ mod tests {
         let heads = *store.heads().borrow();
         assert_eq!((heads.safe, heads.finalized), (Height(1), Height(1)), "nothing is more final");
         let refused = store_cluster_sets(&[other, later(50)], &store).await;
-        assert!(
-            matches!(refused, Err(MembershipError::ClusterChanged { number: 1 })),
-            "{refused:?}"
-        );
+        std::assert_matches!(refused, Err(MembershipError::ClusterChanged { number: 1 }));
         store_cluster_sets(&[first, later(70)], &store).await.unwrap();
     }
 

@@ -13,7 +13,7 @@ use ed25519_dalek::pkcs8::{
     DecodePrivateKey as _, EncodePrivateKey as _, KeypairBytes, spki::der::pem::LineEnding,
 };
 use eth_keystore::KeystoreError;
-use rand::RngCore as _;
+use rand::Rng as _;
 use zeroize::Zeroizing;
 
 use crate::keys::key_text::{digits, hex_key, is_keystore};

@@ -185,7 +185,7 @@ impl RemoteSigner {
 
     fn check_lease(&self) -> Result<(), SignError> {
         let lost = || SignError::Unavailable("this node does not hold its signer's lease".into());
-        self.is_active().then_some(()).ok_or_else(lost)
+        self.is_active().ok_or_else(lost)
     }
 
     async fn signature(&self, call: Call, digest: B256) -> Result<Signature, SignError> {

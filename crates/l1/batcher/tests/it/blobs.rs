@@ -204,6 +204,6 @@ async fn only_blobs_that_hold_the_data_are_signed() {
     // The same attempt again with the data in calldata is another pointer, the next attempt may.
     let calldata = DaPointer::calldata(&row.data);
     let again = ask(request(&row, calldata, Bytes::new(), 0)).await;
-    assert!(matches!(again, Err(PeerRefusal::Conflict(_))), "{again:?}");
+    std::assert_matches!(again, Err(PeerRefusal::Conflict(_)));
     ask(request(&row, calldata, Bytes::new(), 4)).await.unwrap();
 }

@@ -161,11 +161,11 @@ async fn a_validator_signs_only_data_that_it_read_from_celestia() {
     }
     celestia.set(Fault::OtherData);
     let answer = ask(1, request(&row, good, Bytes::new(), 4)).await;
-    assert!(matches!(answer, Err(PeerRefusal::Invalid(_))), "{answer:?}");
+    std::assert_matches!(answer, Err(PeerRefusal::Invalid(_)));
     celestia.set(Fault::None);
     celestia.down().await;
     let answer = ask(1, request(&row, good, Bytes::new(), 4)).await;
-    assert!(matches!(answer, Err(PeerRefusal::Unavailable(_))), "{answer:?}");
+    std::assert_matches!(answer, Err(PeerRefusal::Unavailable(_)));
     celestia.up().await;
     match ask(3, request(&row, good, Bytes::new(), 4)).await {
         Err(PeerRefusal::Unavailable(reason)) => assert!(reason.contains("[celestia]"), "{reason}"),

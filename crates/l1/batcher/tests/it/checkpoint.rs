@@ -149,14 +149,14 @@ async fn only_own_batches_are_signed_in(format: u8) {
     let mut conflict = request(&other, other.da, Bytes::new(), 0);
     rehash(&mut conflict);
     let answer = ask(conflict).await;
-    assert!(matches!(answer, Err(PeerRefusal::Conflict(_))), "{answer:?}");
+    std::assert_matches!(answer, Err(PeerRefusal::Conflict(_)));
     // A batch that the chain does not complete yet.
     let mut early = good.clone();
     early.header.batch_index = 2;
     early.checkpoint.batch_index = 2;
     rehash(&mut early);
     let answer = ask(early).await;
-    assert!(matches!(answer, Err(PeerRefusal::Unavailable(_))), "{answer:?}");
+    std::assert_matches!(answer, Err(PeerRefusal::Unavailable(_)));
 }
 
 #[tokio::test]
@@ -172,10 +172,7 @@ async fn nobody_gets_a_signature_for_a_final_batch() {
     let again = request(&row, row.da, Bytes::new(), row.attempt + 1);
     let answer =
         node.running.as_ref().unwrap().service.checkpoint(node.validator.node.id(), again).await;
-    assert!(
-        matches!(&answer, Err(PeerRefusal::Unavailable(it)) if it.contains("settled")),
-        "{answer:?}"
-    );
+    std::assert_matches!(&answer, Err(PeerRefusal::Unavailable(it)) if it.contains("settled"));
 }
 
 #[tokio::test]

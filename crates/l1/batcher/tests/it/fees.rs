@@ -354,15 +354,9 @@ async fn a_validator_signs_no_attempt_out_of_turn_and_no_inflated_data() {
         service.checkpoint(node.validator.node.id(), request).await
     };
     let early = ask(&cluster, other, 0).await;
-    assert!(
-        matches!(&early, Err(PeerRefusal::Unavailable(it)) if it.contains("has not come")),
-        "{early:?}"
-    );
+    std::assert_matches!(&early, Err(PeerRefusal::Unavailable(it)) if it.contains("has not come"));
     let inflated = ask(&cluster, first, 1_000).await;
-    assert!(
-        matches!(&inflated, Err(PeerRefusal::Invalid(it)) if it.contains("needs at most")),
-        "{inflated:?}"
-    );
+    std::assert_matches!(&inflated, Err(PeerRefusal::Invalid(it)) if it.contains("needs at most"));
     ask(&cluster, first, 0).await.unwrap();
 
     cluster.nodes[signer].crash().await;

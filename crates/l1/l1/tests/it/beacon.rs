@@ -141,7 +141,7 @@ async fn blobs_come_from_the_beacon_node_that_has_them_and_are_checked() {
     assert_eq!(read(&[&liar, &broken, &gone, &current]).await.unwrap(), blobs);
     for useless in [&liar, &broken, &gone] {
         let answer = read(&[useless]).await;
-        assert!(matches!(answer, Err(L1Error::Blobs(_))), "{answer:?}");
+        std::assert_matches!(answer, Err(L1Error::Blobs(_)));
         let text = answer.unwrap_err().to_string();
         assert!(!text.contains("key"), "the path of a beacon URL is a secret: {text}");
     }

@@ -173,7 +173,7 @@ async fn errors_and_silence_of_one_are_made_up_for_by_the_next() {
     }
     // Refused by all is refused, with the words of an endpoint.
     let unknown = client.request::<_, B256>("eth_noSuchMethod", ()).await;
-    assert!(matches!(unknown, Err(L1Error::Rpc { .. })), "{unknown:?}");
+    std::assert_matches!(unknown, Err(L1Error::Rpc { .. }));
     // One that contradicts the majority is not asked alone any more.
     let client = setup.client();
     setup.liars[0].tell(Lie::Fork);

@@ -220,10 +220,7 @@ async fn a_changed_set_stops_the_reader() {
     other.put_set(&set).await.unwrap();
     let reader = Reader::start(&l1, &other, Finality::Finalized);
     let stopped = reader.task.await.unwrap();
-    assert!(
-        matches!(stopped, Err(ReaderError::Store(StoreError::SetChanged { .. }))),
-        "{stopped:?}"
-    );
+    std::assert_matches!(stopped, Err(ReaderError::Store(StoreError::SetChanged { .. })));
 }
 
 #[tokio::test]
@@ -313,8 +310,5 @@ async fn another_forced_queue_than_the_stored_one_stops_the_reader() {
     let other = crate::common::store(&l1, dir.path()).await;
     other.put_forced(&[entry]).await.unwrap();
     let stopped = Reader::start(&l1, &other, Finality::Finalized).task.await.unwrap();
-    assert!(
-        matches!(stopped, Err(ReaderError::Store(StoreError::ForcedQueue { .. }))),
-        "{stopped:?}"
-    );
+    std::assert_matches!(stopped, Err(ReaderError::Store(StoreError::ForcedQueue { .. })));
 }

@@ -366,7 +366,7 @@ async fn refusals_are_typed_and_cost_nothing() {
     let config =
         TxConfig { fees: FeePolicy { min_tip: 1, max_fee: 10, ..FeePolicy::default() }, ..quick() };
     let stingy = setup.manager(config).send("stingy", &setup.approve(1)).await;
-    assert!(matches!(stingy, Err(TxError::FeeLimit { limit: 10, .. })), "{stingy:?}");
+    std::assert_matches!(stingy, Err(TxError::FeeLimit { limit: 10, .. }));
 }
 
 #[tokio::test]
@@ -417,7 +417,7 @@ async fn blobs_travel_with_a_transaction_and_are_read_back() {
         assert_eq!(read.len(), 2);
         let other = [hashes[0], alloy::primitives::B256::repeat_byte(1)];
         let missing = source.read(outcome.hash, outcome.block, &other).await;
-        assert!(matches!(missing, Err(ande_l1::L1Error::Blobs(_))), "{missing:?}");
+        std::assert_matches!(missing, Err(ande_l1::L1Error::Blobs(_)));
     }
     assert_eq!(setup.used_nonces().await, 2);
 }
@@ -476,7 +476,7 @@ async fn a_blob_fee_above_the_limit_is_not_paid() {
     let blobs = bundle(3, 1, BlobForm::Eip4844);
     let request = TxRequest { blobs: Some(blobs), ..setup.approve(1) };
     let refused = manager.send("dear", &request).await;
-    assert!(matches!(refused, Err(TxError::BlobFeeLimit { limit: 10, .. })), "{refused:?}");
+    std::assert_matches!(refused, Err(TxError::BlobFeeLimit { limit: 10, .. }));
     assert_eq!(setup.used_nonces().await, 0);
     let fees = FeePolicy { max_blob_fee: 0, ..fees };
     let prices = setup.manager(TxConfig { fees, ..quick() }).prices().await.unwrap();

@@ -149,7 +149,7 @@ async fn only_a_new_chain_is_rejected() {
     };
     assert!(matches!(check(REACHABLE_GAS_LIMIT, false).await, Ok(None)));
     let rejected = check(REACHABLE_GAS_LIMIT + 1, false).await;
-    assert!(matches!(rejected, Err(PreflightError::UnsafeSettings(_))), "{rejected:?}");
+    std::assert_matches!(rejected, Err(PreflightError::UnsafeSettings(_)));
     assert!(matches!(check(REACHABLE_GAS_LIMIT + 1, true).await, Ok(None)));
 
     // A node without data joins a chain that has blocks: this coordinator takes over at height 30.

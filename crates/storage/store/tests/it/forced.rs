@@ -41,7 +41,7 @@ async fn a_queue_may_begin_after_consumed_entries() {
 
 async fn refused(store: &Store, entries: &[ForcedTransaction]) {
     let outcome = store.put_forced(entries).await;
-    assert!(matches!(outcome, Err(StoreError::ForcedQueue { .. })), "{outcome:?}");
+    std::assert_matches!(outcome, Err(StoreError::ForcedQueue { .. }));
 }
 
 #[tokio::test]

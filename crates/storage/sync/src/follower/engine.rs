@@ -1,6 +1,6 @@
 //! The consensus engine of a follower, which imports certified blocks and does not vote.
 
-use std::{convert::Infallible, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use ande_consensus_api::{
     AppError, Application, Candidate, EngineError, EnginePhase, OrderingEngine, SET_WAIT_NOTICE,
@@ -196,7 +196,7 @@ impl FollowEngine {
 
     /// Polls the sources' height, because the chain may advance while only this node cannot
     /// import blocks.
-    async fn listen(&mut self, phase: EnginePhase) -> Infallible {
+    async fn listen(&mut self, phase: EnginePhase) -> ! {
         loop {
             let next = self.view.borrow().height;
             self.sources.listen(next).await;

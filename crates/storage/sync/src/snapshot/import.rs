@@ -322,7 +322,7 @@ mod tests {
     #[tokio::test]
     async fn nothing_is_believed_without_the_set_of_its_epoch() {
         let (result, latest) = taken(&written(&chain(2)), false).await;
-        assert!(matches!(result, Err(SnapshotError::NoSet(Height(1)))), "{result:?}");
+        std::assert_matches!(result, Err(SnapshotError::NoSet(Height(1))));
         assert_eq!(latest, Height(0));
     }
 

@@ -20,7 +20,7 @@ use ande_primitives::{
     ValidatorKey,
 };
 use eyre::{Result, ensure};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde::Serialize;
 use serde_json::{Value, json};
 

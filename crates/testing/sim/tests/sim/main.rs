@@ -2,7 +2,6 @@
 #![cfg(target_os = "linux")]
 
 use std::{
-    convert::Infallible,
     path::Path,
     process::{Command, Output},
 };
@@ -128,7 +127,7 @@ fn shrinking_keeps_exactly_the_faults_that_cause_the_same_violation() {
     let violation = |invariant| Violation { invariant, at: 0, detail: String::new() };
     let ids = |scenario: &Scenario| Vec::from_iter(scenario.faults.iter().map(|fault| fault.id));
     let Ok((shortest, _)) = shrink(scenario, violation(Invariant::Locking), |shorter| {
-        Ok::<_, Infallible>(match [1, 4].map(|id| ids(shorter).contains(&id)) {
+        Ok::<_, !>(match [1, 4].map(|id| ids(shorter).contains(&id)) {
             [true, true] => Some(violation(Invariant::Locking)),
             [true, false] => Some(violation(Invariant::Liveness)),
             _ => None,

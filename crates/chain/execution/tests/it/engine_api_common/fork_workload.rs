@@ -6,7 +6,7 @@ use alloy_consensus::TxEip1559;
 use alloy_eips::{eip2935, eip7002, eip7251};
 use alloy_primitives::{Address, Bytes, TxKind, U256, address, hex};
 use ande_primitives::forks::Fork;
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 
 use super::{
     COUNTER,

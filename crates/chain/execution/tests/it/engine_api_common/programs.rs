@@ -1,7 +1,7 @@
 //! Random EVM programs that mostly run to their end.
 
 use alloy_primitives::{Address, Bytes, U256};
-use rand::{Rng as _, rngs::StdRng, seq::IndexedRandom as _};
+use rand::{RngExt as _, rngs::StdRng, seq::IndexedRandom as _};
 
 /// What an instruction takes from the stack.
 #[derive(Clone, Copy)]

@@ -1,6 +1,6 @@
 //! Reads a network file from a path or a URL.
 
-use std::{convert::Infallible, fmt, path::PathBuf, str::FromStr, time::Duration};
+use std::{fmt, path::PathBuf, str::FromStr, time::Duration};
 
 use ande_config::NetworkFile;
 use ande_net::http_client::is_loopback;
@@ -20,9 +20,9 @@ pub enum Source {
 }
 
 impl FromStr for Source {
-    type Err = Infallible;
+    type Err = !;
 
-    fn from_str(text: &str) -> Result<Self, Infallible> {
+    fn from_str(text: &str) -> Result<Self, !> {
         let url = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https"));
         Ok(url.map_or_else(|| Self::File(text.into()), Self::Url))
     }

@@ -200,7 +200,7 @@ async fn a_rejection_needs_more_than_a_third_of_the_stake() {
     };
     assert_eq!(submit(&[&no(1), &no(1), &yes]).await, (Ok(keccak256(&RAW)), 3));
     let undecided = submit(&[&no(1), &no(1), &busy]).await.0;
-    assert!(matches!(undecided, Err(SubmitError::Unavailable(_))), "{undecided:?}");
+    std::assert_matches!(undecided, Err(SubmitError::Unavailable(_)));
     let rejected = || Err(SubmitError::Rejected("3".into()));
     assert_eq!(submit(&[&no(1), &no(1), &no(3), &yes]).await, (rejected(), 3));
     assert_eq!(submit(&[&no(3), &busy]).await, (rejected(), 2));

@@ -14,7 +14,7 @@ use ande_execution::state::BLOCK_HASHES;
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
-use rand::{Rng as _, rngs::StdRng, seq::SliceRandom as _};
+use rand::{RngExt as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::{Value, json};
 
 use super::{

@@ -11,7 +11,7 @@ use ande_deploy::genesis::account_key;
 use ande_execution::{COURIER, GATE};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, ensure};
-use rand::{Rng as _, seq::SliceRandom as _};
+use rand::{RngExt as _, seq::SliceRandom as _};
 use serde_json::{Value, json};
 
 use super::{OUTSIDE, gate, history::queue_as_stranger, random};

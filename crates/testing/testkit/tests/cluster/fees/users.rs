@@ -17,7 +17,7 @@ use ande_devnet::{SignedTransaction, sign};
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use futures::future::try_join_all;
-use rand::RngCore as _;
+use rand::Rng as _;
 use serde_json::json;
 
 use super::GWEI;

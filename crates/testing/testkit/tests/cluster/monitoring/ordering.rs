@@ -1,6 +1,6 @@
 //! Batches that nobody takes, proposers that are late, a validator that contradicts itself.
 
-use std::{convert::Infallible, time::Duration};
+use std::time::Duration;
 
 use alloy::{eips::BlockId, providers::Provider as _};
 use ande_client::wait::wait_until;
@@ -53,7 +53,7 @@ async fn batch_lag_churn_and_equivocation_wake_somebody_for_themselves_alone() -
 }
 
 /// Freezes whoever proposes until it is passed over, again and again.
-async fn churn(cluster: &TestCluster) -> Result<Infallible> {
+async fn churn(cluster: &TestCluster) -> Result<!> {
     loop {
         let victim = cluster.proposer().await?;
         let witness = (victim + 1) % cluster.size();

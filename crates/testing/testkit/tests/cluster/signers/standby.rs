@@ -10,7 +10,7 @@ use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_devnet::{Launch, Load, LoadPlan, OnOrphan, Process, in_path};
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
-use rand::{Rng as _, SeedableRng as _, rngs::StdRng};
+use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 
 use super::{
     LIMIT, PAGE, Signer, add_poster, ande, free_address,
