@@ -14,6 +14,8 @@ lint() {
         shift
         case $argument in
         --emit=*) argument=--emit=metadata ;;
+        # Cargo reads this lint's results from rustc, and joins those of a package's targets.
+        --force-warn=unused_crate_dependencies) continue ;;
         --json=*) argument=--json=diagnostic-rendered-ansi ;;
         incremental=*) argument=incremental=$results/incremental ;;
         esac

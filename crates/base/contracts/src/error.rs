@@ -295,7 +295,6 @@ mod tests {
     use alloy::{
         json_abi::{ContractObject, JsonAbi},
         primitives::B256,
-        sol_types::SolInterface as _,
     };
 
     use super::*;

@@ -242,7 +242,6 @@ pub(crate) fn command() -> clap::Command {
 }
 
 /// Runs `ande` with the arguments of this process, and returns its exit code.
-#[must_use]
 pub fn main() -> ExitCode {
     let matches = parse_arguments(command());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

@@ -129,7 +129,6 @@ enum Command {
 }
 
 /// Parses the command line, runs the node, and returns the exit code.
-#[must_use]
 pub fn main() -> ExitCode {
     let matches = parse_arguments(Cli::command());
     let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());

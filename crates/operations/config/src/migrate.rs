@@ -40,7 +40,7 @@ fn merge_into_execution_client(file: &mut Dict, engine: Value) -> Result<(), Str
                 }
             }
         }
-        (engine, _) => _ = file.insert("execution_client".into(), engine),
+        (engine, _) => _ = file.insert("execution_client", engine),
     }
     Ok(())
 }

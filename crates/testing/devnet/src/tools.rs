@@ -55,18 +55,13 @@ pub fn signer_binary() -> Result<PathBuf> {
 
 fn built_beside(name: &str, package: &str) -> Result<PathBuf> {
     let exe = env::current_exe()?;
-    // A test runs from target/<profile>/deps, the devnet from target/<profile>.
-    exe.ancestors()
-        .skip(1)
-        .take(2)
-        .map(|dir| dir.join(name))
-        .find(|path| path.is_file())
-        .ok_or_else(|| {
-            eyre::eyre!(
-                "{name} is not built beside {}; run `cargo build -p {package}`",
-                exe.display()
-            )
-        })
+    // Programs are in `target/<profile>`, and tests in its `build/<package>/<hash>/out`.
+    let is_test = exe.parent().is_some_and(|dir| dir.ends_with("out"))
+        && exe.ancestors().nth(4).is_some_and(|dir| dir.ends_with("build"));
+    let dir = exe.ancestors().nth(if is_test { 5 } else { 1 });
+    dir.map(|dir| dir.join(name)).filter(|path| path.is_file()).ok_or_else(|| {
+        eyre::eyre!("{name} is not built beside {}; run `cargo build -p {package}`", exe.display())
+    })
 }
 
 /// A Foundry binary (`anvil`, `cast`, `forge`) of the checkout's `node_modules`, else of `PATH`.

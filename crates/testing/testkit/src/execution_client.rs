@@ -26,13 +26,13 @@ pub struct ExecutionClient {
 }
 
 impl ExecutionClient {
-    /// The program, which is built beside the product: a test runs from `<target>/<profile>/deps`.
+    /// Returns the program, which is built in the product's target directory.
     ///
     /// # Errors
     /// When it is missing.
     pub fn program() -> Result<PathBuf> {
-        let test = std::env::current_exe()?;
-        let program = test.ancestors().nth(3).wrap_err("no target")?.join("dev-el/debug/dev-el");
+        let cli = ande_devnet::cli_binary()?;
+        let program = cli.ancestors().nth(2).wrap_err("no target")?.join("dev-el/debug/dev-el");
         ensure!(program.exists(), "{} is missing: `cargo xtask test` builds it", program.display());
         Ok(program)
     }

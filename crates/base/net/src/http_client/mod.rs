@@ -22,6 +22,10 @@ pub fn install_tls() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
         // This fails only if another provider is already installed, which works as well.
+        #[expect(
+            deprecated,
+            reason = "ring has no post-quantum key exchange, but needs no second C library"
+        )]
         let _ = rustls::crypto::ring::default_provider().install_default();
     });
 }

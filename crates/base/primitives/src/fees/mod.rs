@@ -20,7 +20,8 @@ mod schedule;
 
 pub use closing::{ClosingCall, ClosingSpace, MAX_REFUNDS, report_hash};
 pub use fund::{
-    AndeFees::{self, Closing, Refund, Report, Settlement},
+    AndeFees,
+    AndeFees::{Closing, Refund, Report, Settlement},
     Costs, Cursor, FUND, FundState,
 };
 pub use params::{FEE_RULES_VERSION, FeeParams};

@@ -72,7 +72,7 @@ fn child_that_applies() {
     let store = StateStore::open(&dir, options()).unwrap();
     report("opened");
     store.initialise(chain.0.block(0), chain.0.changes[0].clone()).unwrap();
-    for number in store.head().unwrap().number + 1.. {
+    for number in store.head().unwrap().number + 1..=u64::MAX {
         chain.grow(number);
         let prepared = store.prepare(chain.0.changes[number as usize].clone()).unwrap();
         store.apply(chain.0.block(number), prepared, chain.0.receipts(number)).unwrap();

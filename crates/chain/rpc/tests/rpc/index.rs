@@ -85,7 +85,7 @@ async fn grow(node: &mut Node, rng: &mut StdRng, height: u64) {
 fn any_filter(rng: &mut StdRng, first: u64, last: u64) -> Value {
     let count = rng.random_range(0..3);
     let addresses: Vec<_> =
-        [emitters()[0], emitters()[1], LOGGER].choose_multiple(rng, count).copied().collect();
+        [emitters()[0], emitters()[1], LOGGER].sample(rng, count).copied().collect();
     let mut topics = Vec::new();
     for _ in 0..rng.random_range(0..4) {
         topics.push((0..rng.random_range(0..3)).map(|_| any_topic(rng)).collect::<Vec<_>>());

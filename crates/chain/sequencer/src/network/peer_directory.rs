@@ -231,7 +231,7 @@ impl PeerDirectory {
 
     async fn keep_greeting(&self, roster: &Roster, role: Role, l1: &watch::Receiver<L1View>) -> ! {
         if role == (Role::Follower { greets: false }) {
-            return std::future::pending().await;
+            std::future::pending::<!>().await;
         }
         let (endpoints, mut has_warned) = (self.endpoints(roster), false);
         loop {

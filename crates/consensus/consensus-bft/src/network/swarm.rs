@@ -1,5 +1,7 @@
 //! Builds the libp2p swarm: TCP, Noise, Yamux, the allowlist of peers, and Malachite's protocols.
 
+#![expect(unreachable_code, reason = "the derive macro converts events that cannot occur")]
+
 use std::net::SocketAddr;
 
 use libp2p::{

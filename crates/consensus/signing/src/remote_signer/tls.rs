@@ -54,6 +54,7 @@ impl Identity {
         key: &NodeKey,
         peers: Vec<NodeId>,
     ) -> Result<Self, Box<dyn std::error::Error + Send + Sync>> {
+        #[expect(deprecated, reason = "every program has ring as its one provider")]
         let provider = Arc::new(ring::default_provider());
         let key = SigningKey::from_bytes(&key.seed());
         let public = key.verifying_key().to_public_key_der()?.into_vec();

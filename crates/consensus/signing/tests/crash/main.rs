@@ -37,7 +37,7 @@ fn child_that_signs() {
             .high_water
             .map_or(1, |high| high.height.0.saturating_sub(1).max(1));
         let mut random = Random(salt);
-        for height in start.. {
+        for height in start..=u64::MAX {
             for round in 0..2 {
                 for kind in [VoteKind::Proposal, VoteKind::Prevote, VoteKind::Precommit] {
                     let block = keccak256(random.next(1 << 30).to_be_bytes());

@@ -96,7 +96,7 @@ impl PostedData {
         view: &L1View,
     ) -> Result<BatchRow, BatcherError> {
         self.accepted.coordinators = view.coordinators.clone();
-        for blocks in l1_block.map(|it| it..=it).into_iter().chain([0..=view.final_block]) {
+        for blocks in l1_block.map(|it| it..=it).into_iter().chain(Some(0..=view.final_block)) {
             if !self.known.contains_key(&index) {
                 self.known = self.accepted.since(index, blocks).await?;
             }

@@ -32,7 +32,7 @@ impl BridgeClient {
         done: &mut Outcome,
     ) -> Result<()> {
         let (bridge, l1) = (*self.bridge.address(), &self.l1_rpc);
-        done.number = Some(number).filter(|_| sender.sends());
+        done.number = sender.sends().then_some(number);
         if wait && found.state < State::Ready {
             found = wait_until_ready(self, number, found).await?;
             if found.state == State::Claimed && !found.debt().is_some_and(Debt::can_collect) {

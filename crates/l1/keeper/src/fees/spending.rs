@@ -108,7 +108,7 @@ pub async fn sample_posting_account(
 /// Publishes the daily loss of the fee fund. Never returns.
 pub async fn sample_fee_fund(store: Store, evm: EvmReader, finances: watch::Sender<Finances>) {
     let mut meter = Meter::load(&store, FUND).await;
-    for count in 0_u64.. {
+    for count in 0..=u64::MAX {
         let (head, before) = (evm.head(), meter.clone());
         match fund_loss(&evm, head.number) {
             // The block's time keeps the rate right while the node catches up.

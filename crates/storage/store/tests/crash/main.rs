@@ -42,7 +42,7 @@ fn child_that_writes() {
         let tip = store.tip().await.unwrap();
         let mut parent = tip.map_or(identity().genesis_hash, |tip| tip.block.hash());
         let mut number = salt * 1_000_000;
-        for height in store.latest().0 + 1.. {
+        for height in store.latest().0 + 1..=u64::MAX {
             // After a large block the log is copied beside the next writes.
             let bytes = if height % 3 == 0 { 60_000 } else { 110 };
             let transactions: Vec<Bytes> = (0..20).map(|index| tx(height, index, bytes)).collect();

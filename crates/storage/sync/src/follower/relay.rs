@@ -241,10 +241,9 @@ impl Relay {
                     // and the next transaction should not wait for this validator again.
                     let next = (index + 1) % validators.len();
                     let is_first = |first| self.order(&validators, first).first() == Some(&index);
-                    let _ =
-                        self.first.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |first| {
-                            is_first(first).then_some(next)
-                        });
+                    let _ = self.first.try_update(Ordering::Relaxed, Ordering::Relaxed, |first| {
+                        is_first(first).then_some(next)
+                    });
                 }
             }
         }

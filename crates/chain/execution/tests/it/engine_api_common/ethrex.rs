@@ -107,10 +107,9 @@ fn local(port: u16) -> Url {
     format!("http://127.0.0.1:{port}").parse().unwrap()
 }
 
-/// Beside the build of the product: a test runs from `<target>/<profile>/deps`.
+/// Returns the program, which is built in the product's target directory.
 pub fn program() -> PathBuf {
-    let test = std::env::current_exe().unwrap();
-    let program = test.ancestors().nth(3).unwrap().join("dev-el/debug/dev-el");
+    let program = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).with_file_name("dev-el/debug/dev-el");
     assert!(
         program.exists(),
         "{0} is missing; run `cargo build --locked --manifest-path tools/dev-el/Cargo.toml \

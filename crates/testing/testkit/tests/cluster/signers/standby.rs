@@ -112,7 +112,7 @@ async fn run(cluster: &mut TestCluster, plan: &[(Victim, Fault)]) -> Result<()> 
         // The fault should hit any step of a height.
         tokio::time::sleep(Duration::from_millis(random.random_range(0..600))).await;
         let node = if *victim == Victim::Active { active } else { standby };
-        let node = Some(node).filter(|_| *victim != Victim::Signer);
+        let node = (*victim != Victim::Signer).then_some(node);
         let mut began = Instant::now();
         pair.inject(cluster, node, *fault).await?;
         if node.is_none() {
