@@ -8,7 +8,7 @@ use std::{
     pin::Pin,
     sync::{
         Arc,
-        atomic::{AtomicBool, AtomicU64, Ordering},
+        atomic::{AtomicU64, Ordering},
     },
     task::{Context, Poll},
     time::{Duration, Instant},
@@ -33,19 +33,17 @@ impl Arrivals {
     }
 }
 
-/// Gives headers the time that the library asks for from their first byte on, and a connection that
-/// has served a request longer until then.
+/// Gives headers the time that the library asks for from their first byte on, and a connection
+/// longer until then.
 pub(crate) struct HeaderTimer {
     arrivals: Arrivals,
-    /// Longest time between two requests.
+    /// Longest time before the first byte of a request.
     idle: Duration,
-    /// The library asks once for the headers of each request.
-    has_asked: AtomicBool,
 }
 
 impl HeaderTimer {
     pub(crate) const fn new(arrivals: Arrivals, idle: Duration) -> Self {
-        Self { arrivals, idle, has_asked: AtomicBool::new(false) }
+        Self { arrivals, idle }
     }
 }
 
@@ -56,14 +54,11 @@ impl Timer for HeaderTimer {
 
     fn sleep_until(&self, deadline: Instant) -> Pin<Box<dyn Sleep>> {
         let limit = deadline.saturating_duration_since(self.now());
-        // The first headers have begun when the library asks.
-        let is_idle = self.has_asked.swap(true, Ordering::Relaxed);
-        let wait = if is_idle { self.idle.max(limit) } else { limit };
         Box::pin(HeaderSleep {
             arrivals: self.arrivals.clone(),
-            before: is_idle.then(|| self.arrivals.count()),
+            before: Some(self.arrivals.count()),
             limit,
-            sleep: Box::pin(tokio::time::sleep(wait)),
+            sleep: Box::pin(tokio::time::sleep(self.idle.max(limit))),
         })
     }
 }
@@ -103,7 +98,6 @@ mod tests {
     #[tokio::test]
     async fn a_connection_may_idle_longer_than_headers_may_take() {
         let timer = HeaderTimer::new(Arrivals::default(), 10 * LIMIT);
-        timer.sleep(LIMIT).await;
         let served = Instant::now();
         timer.sleep(LIMIT).await;
         assert!(served.elapsed() >= 10 * LIMIT);
@@ -113,7 +107,6 @@ mod tests {
     async fn who_sends_byte_after_byte_is_cut_off() {
         // An hour would end the test.
         let timer = HeaderTimer::new(Arrivals::default(), Duration::from_secs(3600));
-        timer.sleep(LIMIT).await;
         let mut sleep = timer.sleep(LIMIT);
         assert!(poll!(sleep.as_mut()).is_pending());
         for _ in 0..3 {

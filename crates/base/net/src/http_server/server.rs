@@ -128,7 +128,7 @@ impl<A: Answer> Running<A> {
             async move { Ok::<_, !>(server.respond(request, &client, &close).await) }
         });
         let limits = &self.capacity.limits;
-        // hyper waits without a timeout for the bytes that distinguish HTTP/1 from HTTP/2.
+        // hyper waits without a timeout for the first request of an HTTP/2 connection.
         let never_used = async {
             tokio::time::sleep(IDLE_TIMEOUT.max(limits.head_timeout)).await;
             !was_used.load(Ordering::Relaxed)

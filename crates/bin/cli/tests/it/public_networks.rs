@@ -130,8 +130,10 @@ fn dishonest_node(request: &Value) -> Option<Value> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_names_the_bridge_only_on_a_development_l1() {
     let user = User::new().await;
-    // This code keeps ether, and returns 1,024 zero bytes to every call.
-    user.set_code(THIEF, &"0x6104005ff3".parse().unwrap()).await;
+    // This code keeps ether, and returns 1,024 zero bytes to every call. Its admin is thus zero.
+    for address in [THIEF, Address::ZERO] {
+        user.set_code(address, &"0x6104005ff3".parse().unwrap()).await;
+    }
     let (dir, node) = (user.dir.path(), proxy(user.anvil.url(), dishonest_node).await);
     let token = Address::repeat_byte(0x70);
     for command in [
@@ -245,7 +247,7 @@ async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let bank = Account::bank(&user.anvil.url()).unwrap();
     let consensus = AndeConsensus::new(consensus.trim().parse().unwrap(), bank.provider());
     let config = consensus.config().call().await.unwrap();
-    assert_eq!((config.evidenceWindow, config.haltTimeout), (14 * DAY, 7 * DAY));
+    assert_eq!((config.evidenceWindow, config.haltTimeout), (14 * DAY, 5 * DAY));
     assert!(consensus.launched().call().await.unwrap(), "{said}");
     assert_eq!(consensus.getValidator(1).call().await.unwrap().owner, holder.address());
     let mode = fs::metadata(dir.join("node-1/node.toml")).unwrap().permissions().mode();

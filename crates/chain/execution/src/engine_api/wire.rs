@@ -44,8 +44,7 @@ pub(super) fn payload_of(
     fork: Fork,
     beacon_root: B256,
 ) -> Result<Payload, &'static str> {
-    let ExecutionPayloadV3 { payload_inner, blob_gas_used, excess_blob_gas } =
-        built.execution_payload;
+    let WirePayload { payload_inner, blob_gas_used, excess_blob_gas } = built.execution_payload;
     let requests = built.execution_requests.unwrap_or_default();
     let ExecutionPayloadV2 { payload_inner: first, withdrawals } = payload_inner;
     if !withdrawals.is_empty() {
@@ -68,8 +67,8 @@ pub(super) fn payload_of(
         base_fee_per_gas: Some(
             first.base_fee_per_gas.try_into().map_err(|_| "its base fee exceeds 64 bits")?,
         ),
-        blob_gas_used: Some(blob_gas_used),
-        excess_blob_gas: Some(excess_blob_gas),
+        blob_gas_used: Some(blob_gas_used.to()),
+        excess_blob_gas: Some(excess_blob_gas.to()),
         parent_beacon_block_root: Some(beacon_root),
         requests_hash: (fork >= Fork::Prague).then(|| requests_hash(&requests)),
         ..blank_header()
@@ -122,9 +121,19 @@ impl<'a> WireAttributes<'a> {
 #[derive(Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(super) struct WireBuilt {
-    execution_payload: ExecutionPayloadV3,
+    execution_payload: WirePayload,
     #[serde(default)]
     execution_requests: Option<Vec<Bytes>>,
+}
+
+/// `ExecutionPayloadV3`. alloy's type rejects unknown fields, and EthereumJS adds `requestsHash`.
+#[derive(Debug, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct WirePayload {
+    #[serde(flatten)]
+    payload_inner: ExecutionPayloadV2,
+    blob_gas_used: U64,
+    excess_blob_gas: U64,
 }
 
 /// `PayloadStatusV1`. Clients differ in whether they send the error text.

@@ -135,7 +135,7 @@ async fn only_own_batches_are_signed_in(format: u8) {
         assert!(matches!(answer, Err(PeerRefusal::Invalid(_))), "{attempt}: {answer:?}");
     }
     // The other poster may ask for its own attempt with its own data.
-    let other = cluster.nodes[2].row(1).await.unwrap();
+    let other = eventually("the batch is cut", async || cluster.nodes[2].row(1).await).await;
     assert_eq!(other.attempt, 2);
     assert_ne!(other.data, row.data, "nodes hold different certificates");
     let theirs = service

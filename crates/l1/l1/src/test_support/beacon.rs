@@ -1,4 +1,4 @@
-//! Mock blob sources: a pruned beacon node and a rate limited archive.
+//! Mock blob sources: a beacon node, pruned or not, and a rate limited archive.
 
 use std::{
     sync::{
@@ -29,18 +29,31 @@ pub struct TestBeacon {
 impl TestBeacon {
     /// Serves genesis and spec, but no blobs.
     pub async fn pruned() -> Self {
+        Self::serve(Self::clock(), Arc::default()).await
+    }
+
+    /// Serves genesis, spec and the blobs of `anvil`.
+    pub async fn full(anvil: L1Client) -> Self {
+        let blobs = Self::blobs(anvil, Duration::ZERO, Arc::default());
+        Self::serve(Self::clock().merge(blobs), Arc::default()).await
+    }
+
+    fn clock() -> Router {
         let genesis = async || Json(json!({"data": {"genesis_time": "0"}}));
         let spec = async || Json(json!({"data": {"SECONDS_PER_SLOT": "1"}}));
-        let routes = Router::new()
+        Router::new()
             .route("/eth/v1/beacon/genesis", get(genesis))
-            .route("/eth/v1/config/spec", get(spec));
-        Self::serve(routes, Arc::default()).await
+            .route("/eth/v1/config/spec", get(spec))
     }
 
     /// Serves only the blobs of `anvil`. Responds with 429 for `limited_for` after the first request.
     pub async fn archive(anvil: L1Client, limited_for: Duration) -> Self {
-        let (first, throttled) = (Arc::new(OnceLock::new()), Arc::new(AtomicU64::new(0)));
-        let counter = throttled.clone();
+        let throttled = Arc::new(AtomicU64::new(0));
+        Self::serve(Self::blobs(anvil, limited_for, throttled.clone()), throttled).await
+    }
+
+    fn blobs(anvil: L1Client, limited_for: Duration, counter: Arc<AtomicU64>) -> Router {
+        let first = Arc::new(OnceLock::new());
         let blobs = move |Query(query): Query<Vec<(String, String)>>| async move {
             if first.get_or_init(Instant::now).elapsed() < limited_for {
                 counter.fetch_add(1, Ordering::Relaxed);
@@ -52,7 +65,7 @@ impl TestBeacon {
             }
             Json(json!({"data": blobs})).into_response()
         };
-        Self::serve(Router::new().route("/eth/v1/beacon/blobs/{slot}", get(blobs)), throttled).await
+        Router::new().route("/eth/v1/beacon/blobs/{slot}", get(blobs))
     }
 
     /// Number of responses with status 429.

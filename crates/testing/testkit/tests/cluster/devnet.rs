@@ -177,6 +177,8 @@ async fn attester_is_checked_and_restarted(network: &Devnet, dir: &Path) -> Resu
     let warnings = async || {
         let mut warnings = Devnet::warnings(&dir.join("attester-1")).await?;
         warnings.retain(|check| check.contains("attester") || check.contains("bridge"));
+        // The devnet's committee has one member.
+        warnings.retain(|check| check != "attesters-no-spares");
         eyre::Ok(warnings)
     };
     let pid = network.manifest["attesters"][0]["pid"].to_string();

@@ -91,12 +91,13 @@ async fn run_runbooks(cluster: &TestCluster, monitoring: &Monitoring) -> Result<
     let shell = in_path("bash").wrap_err("no shell")?;
     let alerts = ande_monitoring::ALERTS.iter().flat_map(|(_, alerts)| *alerts);
     let commands: BTreeSet<&str> = alerts.flat_map(|alert| alert.look).copied().collect();
+    let config = node.dir().join("node.toml").display().to_string();
     let (mut run, mut faults) = (0, Vec::new());
     for command in &commands {
         if OF_THE_MACHINE.iter().any(|program| command.split(' ').next() == Some(program)) {
             continue;
         }
-        let line = format!("{variables}; {command}");
+        let line = format!("{variables}; {}", command.replace("node.toml", &config));
         // What `grep` does not find is no news.
         let line = if command.starts_with("grep") { format!("{line} || [ $? = 1 ]") } else { line };
         match run_program(&shell, &["-c", &line], &repository_root()).await {

@@ -259,7 +259,7 @@ async fn a_team_and_its_operators_launch_a_chain_from_the_binaries_alone() -> Re
     let mut anvil = anvil.chain_id(SEPOLIA).kept(false);
     anvil.start().await?;
     let client = L1Client::new(&[anvil.url().parse()?], SEPOLIA, PATIENCE)?;
-    let beacon = TestBeacon::archive(client, Duration::ZERO).await;
+    let beacon = TestBeacon::full(client).await;
 
     let package = Package::install(dir.path())?;
     let shared = [
