@@ -130,9 +130,11 @@ fn dishonest_node(request: &Value) -> Option<Value> {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_names_the_bridge_only_on_a_development_l1() {
     let user = User::new().await;
-    // This code keeps ether, and returns 1,024 zero bytes to every call. Its admin is thus zero.
+    // This code keeps ether, and returns 1,024 bytes to every call. They are zero, except that `cap()`
+    // is 2^80. Its admin is thus the zero address.
+    let code = "0x5f3560e01c63355274ea1460501b5f526104005ff3".parse().unwrap();
     for address in [THIEF, Address::ZERO] {
-        user.set_code(address, &"0x6104005ff3".parse().unwrap()).await;
+        user.set_code(address, &code).await;
     }
     let (dir, node) = (user.dir.path(), proxy(user.anvil.url(), dishonest_node).await);
     let token = Address::repeat_byte(0x70);
