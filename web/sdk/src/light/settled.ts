@@ -64,16 +64,22 @@ async function fetchHeader(rpc: parse.Rpc, height: bigint): Promise<ConsensusHea
 
 /** Binary search for the batch with a height, starting at the last batch. The result is unverified. */
 async function findBatch(rpc: parse.Rpc, lastIndex: bigint, height: bigint): Promise<Batch> {
-  let [low, high] = [1n, lastIndex]
-  for (let index = high; low <= high; index = (low + high) / 2n) {
-    const response = await rpc('ande_getBatch', numberToHex(index))
+  // A node that is behind L1 lacks the last batch, so the search then starts at the node's newest.
+  let batch = (await fetchBatch(rpc, numberToHex(lastIndex))) ?? (await fetchBatch(rpc, 'latest'))
+  let [low, high] = [1n, batch && batch.batchIndex < lastIndex ? batch.batchIndex : lastIndex]
+  for (let index = high; ; batch = await fetchBatch(rpc, numberToHex(index))) {
     // A node prunes its oldest batches first.
-    const batch = response === null ? undefined : parseBatch(response)
     if (!batch || batch.endHeight < height) low = index + 1n
     else if (batch.startHeight > height) high = index - 1n
     else return batch
+    if (low > high) throw parse.withheld(`a batch with block ${height}`)
+    index = (low + high) / 2n
   }
-  throw parse.withheld(`a batch with block ${height}`)
+}
+
+async function fetchBatch(rpc: parse.Rpc, id: string): Promise<Batch | undefined> {
+  const response = await rpc('ande_getBatch', id)
+  return response === null ? undefined : parseBatch(response)
 }
 
 function parseBatch(response: unknown): Batch {

@@ -340,6 +340,13 @@ it('proves old blocks by their batch, and rejects blocks that a new era has reor
   expect(await read(old, unsigned)).toBe('accepted')
   expect(await read(cut + 1n, unsigned)).toMatch(/^certificate.*not a quorum/)
 
+  // A node that is behind L1 proves the blocks of the batches that it has.
+  const firstBatch = await raw(l2, 'ande_getBatch', '0x1')
+  const behind: Lies = {
+    ande_getBatch: (_, [id]) => (id === '0x1' || id === 'latest' ? firstBatch : null),
+  }
+  expect(await read(1n, behind)).toBe('accepted')
+
   expect(await read(old, withTwin)).toMatch(/^settlement/)
   let requests = 0
   const twinOnce: Lies = {
