@@ -23,7 +23,7 @@ import {IAndeSequencerCoordinator} from "../interfaces/IAndeSequencerCoordinator
 import {IExitable, IExitableBridge} from "../interfaces/IExitable.sol";
 import {IRootVerifier, RootClaim} from "../interfaces/IRootVerifier.sol";
 import {AndeExit} from "./AndeExit.sol";
-import {AndeGate} from "./AndeGate.sol";
+import {AndeGateProxy} from "./AndeGateProxy.sol";
 import {Gateway} from "./Gateway.sol";
 import {
     AlreadyClaimed,
@@ -81,8 +81,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     uint64 private _firstSentAt;
     /// @notice The time of the strike that holds, or 0.
     uint64 public struckAt;
-    /// @notice The coordinator whose batches and queue the bridge uses. The owner alone can give the consensus contract
-    ///         another one, which could lie about batches and fees, so the bridge follows only through `setCoordinator`.
+    /// @notice The coordinator whose batches and queue the bridge uses.
     IAndeSequencerCoordinator public coordinator;
     /// @notice The verifier that must accept each new record.
     IRootVerifier public verifier;
@@ -112,8 +111,6 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     event Claimed(uint64 indexed number, address indexed to, uint256 amount);
     /// @notice The owner changed the deposit cap of a token, or that of ether if `token` is zero.
     event CapSet(address indexed token, uint256 cap);
-    /// @notice The bridge uses another coordinator.
-    event CoordinatorSet(address coordinator);
     /// @notice The bridge ended. Exits are proven against the state after block `height`.
     event Ended(uint64 height, bytes32 stateRoot);
 
@@ -130,14 +127,6 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         emit CapSet(address(0), terms.cap);
     }
 
-    /// @notice Follows a replacement of the coordinator. Only the admin may call.
-    /// @param next The consensus contract's present coordinator.
-    function setCoordinator(IAndeSequencerCoordinator next) external onlyAdmin {
-        require(address(next) == _consensus.coordinator(), CoordinatorMismatch(address(next)));
-        coordinator = next;
-        emit CoordinatorSet(address(next));
-    }
-
     // To the rollup -------------------------------------------------------------------------------
 
     /// @notice Sends the value, less `fee()`, to an account on the rollup.
@@ -152,8 +141,14 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
         return _send(price, to, msg.value - price, "");
     }
 
-    /// @notice The forced queue's current fee for a message. The queue keeps the whole value of `sendMessage`.
-    /// @return price The fee, but at most 0.01 ether. While the queue demands more, it rejects deposits.
+    /// @inheritdoc IExitableBridge
+    function callOnRollup(address to, bytes calldata input) external payable onlyAdmin {
+        require(input.length <= MAX_PAYLOAD, BadMessage());
+        _requireLaunchedOnce();
+        _enqueue(msg.value, address(0), to, 0, input);
+    }
+
+    /// @inheritdoc IExitableBridge
     function fee() public view returns (uint256 price) {
         // slither-disable-next-line unused-return
         (,,, price) = coordinator.forcedState();
@@ -187,8 +182,7 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     /// @param executionHeader The RLP-encoded execution header of that block.
     function record(BatchHeader calldata batch, bytes calldata consensusHeader, bytes memory executionHeader) external {
         _requireOpen();
-        // A sent message implies an earlier launch, which keeps records possible during a halt.
-        require(sent != 0 || _consensus.launched(), NotLaunched());
+        _requireLaunchedOnce();
         (uint64 index, bytes32 batchHash) = (batch.batchIndex, keccak256(abi.encode(batch)));
         bool isNext = index > _newest().batchIndex && index <= type(uint48).max;
         require(isNext && coordinator.batchHash(index) == batchHash, UnknownRoot(index));
@@ -304,17 +298,24 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     function _send(uint256 price, address to, uint256 amount, bytes memory payload) private returns (uint64 number) {
         _requireOpen();
         require(_consensus.launched(), NotLaunched());
+        return _enqueue(price, msg.sender, to, amount, payload);
+    }
+
+    function _enqueue(uint256 price, address from, address to, uint256 amount, bytes memory payload)
+        private
+        returns (uint64 number)
+    {
         number = sent++;
         if (number == 0) {
-            // A coordinator that the owner has swapped before the launch still accepts entries.
+            // Before the launch, the owner can bind another coordinator.
             require(address(coordinator) == _consensus.coordinator(), CoordinatorMismatch(address(coordinator)));
             _firstSentAt = uint64(block.timestamp);
         }
-        bytes memory input = abi.encodeCall(AndeGate.deliver, (Message(number, msg.sender, to, amount, payload)));
+        bytes memory input = abi.encodeCall(AndeGateProxy.deliver, (Message(number, from, to, amount, payload)));
         sentHash[number + 1] = keccak256(abi.encode(sentHash[number], keccak256(input)));
         // slither-disable-next-line arbitrary-send-eth
         uint64 entry = coordinator.enqueueForced{value: price}(input);
-        emit Sent(number, msg.sender, to, amount, entry);
+        emit Sent(number, from, to, amount, entry);
     }
 
     function _entryOf(BatchHeader calldata batch, Memory.Slice[] memory fields) private view returns (Entry memory) {
@@ -342,6 +343,11 @@ contract AndeBridge is IExitableBridge, Gateway, RootRecords, Administered {
     function _requireOpen() private view {
         require(!hasEnded, BridgeEnded());
         require(struckAt == 0, BridgeStruck(struckAt));
+    }
+
+    /// @dev A sent message implies an earlier launch, so this passes during a halt.
+    function _requireLaunchedOnce() private view {
+        require(sent != 0 || _consensus.launched(), NotLaunched());
     }
 
     function _requireGuardian() private view {

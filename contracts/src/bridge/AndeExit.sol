@@ -6,7 +6,7 @@ import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-Interope
 import {Unauthorized} from "../consensus/AndeErrors.sol";
 import {Administered} from "../governance/Administered.sol";
 import {IExitable, IExitableBridge, IExitableToken} from "../interfaces/IExitable.sol";
-import {AndeGate} from "./AndeGate.sol";
+import {AndeGateProxy} from "./AndeGateProxy.sol";
 import {AlreadyExited, BadMessage, BadProof, BridgeNotEnded, COURIER, GATE, Message} from "./Message.sol";
 import {StateProofs} from "./StateProofs.sol";
 import {TokenTransfer} from "./TokenTransfer.sol";
@@ -146,7 +146,7 @@ contract AndeExit is StateProofs, Administered {
         whenEnded
     {
         uint64 number = message.number;
-        bytes32 input = keccak256(abi.encodeCall(AndeGate.deliver, (message)));
+        bytes32 input = keccak256(abi.encodeCall(AndeGateProxy.deliver, (message)));
         require(keccak256(abi.encode(_bridge.sentHash(number), input)) == _bridge.sentHash(number + 1), BadMessage());
         if (number < uint64(_slot(stateRoot, GATE, ARRIVED_SLOT, arrivedProof))) {
             bytes32 slot = keccak256(abi.encode(number, WAITING_SLOT));

@@ -4,64 +4,21 @@ pragma solidity ^0.8.28;
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 
 import {Unauthorized} from "../consensus/AndeErrors.sol";
+import {GateStorage} from "./GateStorage.sol";
 import {Gateway} from "./Gateway.sol";
-import {AlreadyClaimed, BadMessage, COURIER, DEPTH, Message, NotDelivered} from "./Message.sol";
+import {BadMessage, DEPTH, Message, NotDelivered} from "./Message.sol";
 import {MessageTree} from "./MessageTree.sol";
 
 /// @title AndeGate
-/// @notice The rollup's end of the bridge. Lies in the genesis with the reserve that deposits are paid from, and is
-///         nobody's.
-contract AndeGate is Gateway {
+/// @notice The rollup's end of the bridge, behind `AndeGateProxy`. It pays deposits from a reserve in the genesis.
+contract AndeGate is GateStorage, Gateway {
     using MessageTree for MessageTree.Tree;
 
-    /// @dev Kept back to remember a message whose recipient burns all gas. It covers a new storage slot at the prices of
-    ///      EIP-8037.
-    uint256 internal constant RESERVED_GAS = 160_000;
-
-    /// @notice `AndeBridge` on the settlement chain. Slot 0, filled by the genesis.
-    // slither-disable-next-line constable-states,uninitialized-state
-    address public bridge;
-    /// @dev Upper part of slot 0.
-    // slither-disable-next-line constable-states,uninitialized-state
-    uint64 private _settlementChainId;
-    /// @notice Hash over all messages sent. Slot 1: the next block has it as `mixHash`.
-    bytes32 public root;
-    /// @notice Hash chain over the inputs of all calls of `deliver`, which nodes compare with the forced queue.
-    bytes32 public arrivedHash;
-    /// @notice Number of the next message of the settlement chain.
-    uint64 public arrived;
-    /// @notice Messages that arrived and that their recipients have not taken.
-    uint64 public undelivered;
-    /// @notice Leaf of such a message by its number, else zero.
-    mapping(uint64 number => bytes32) public waiting;
-    /// @notice Block of each message sent.
-    uint64[] public sentIn;
-    MessageTree.Tree private _tree;
-    /// @notice The L1 account that receives an account's funds if the bridge ends. Slot 7, which `AndeExit` reads.
-    mapping(address account => address) public exitRecipient;
-
-    event Received(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bool delivered);
     event Sent(uint64 indexed number, address indexed from, address indexed to, uint256 amount, bytes payload);
     /// @notice The deposit `number` goes back to its sender as the withdrawal `withdrawal`.
     event SentBack(uint64 indexed number, uint64 indexed withdrawal);
     /// @notice An account named its exit recipient, or removed it.
     event ExitRecipientSet(address indexed account, address indexed recipient);
-
-    /// @notice A message of the settlement chain arrives. Never reverts for anything that a recipient does.
-    function deliver(Message calldata message) external {
-        require(msg.sender == COURIER, Unauthorized(msg.sender));
-        require(message.number >= arrived, AlreadyClaimed(message.number));
-        arrived = message.number + 1;
-        arrivedHash = keccak256(abi.encode(arrivedHash, keccak256(msg.data)));
-        try this.hand{gas: gasleft() - RESERVED_GAS}(message) {}
-        catch {
-            waiting[message.number] = message.leaf();
-            ++undelivered;
-            emit Received(message.number, message.from, message.to, message.amount, false);
-            // This fails for data, and if the recipient has burnt too much gas. The message then waits.
-            try this.sendBack(message) {} catch {}
-        }
-    }
 
     /// @notice Tries a message again that its recipient refused. Anyone, with any gas.
     function retry(Message calldata message) external {

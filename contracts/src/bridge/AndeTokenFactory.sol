@@ -4,15 +4,14 @@ pragma solidity ^0.8.28;
 import {BeaconProxy} from "@openzeppelin/contracts/proxy/beacon/BeaconProxy.sol";
 import {UpgradeableBeacon} from "@openzeppelin/contracts/proxy/beacon/UpgradeableBeacon.sol";
 import {IERC20Metadata} from "@openzeppelin/contracts/token/ERC20/extensions/IERC20Metadata.sol";
-import {Bytes} from "@openzeppelin/contracts/utils/Bytes.sol";
 
 import {AlreadyRegistered, ParamOutOfBounds} from "../consensus/AndeErrors.sol";
-import {CodeStoreLib} from "../libraries/CodeStoreLib.sol";
 import {PartLib} from "../libraries/PartLib.sol";
 import {TokenMetadata} from "../libraries/TokenMetadata.sol";
 import {AndeBridge} from "./AndeBridge.sol";
 import {AndeTokenBridge} from "./AndeTokenBridge.sol";
 import {AndeTokenGate} from "./AndeTokenGate.sol";
+import {TOKEN_BEACON} from "./Message.sol";
 
 /// @title AndeTokenFactory
 /// @notice Creates the one canonical pair of `AndeTokenBridge` and `AndeTokenGate` for each L1 token.
@@ -29,14 +28,12 @@ contract AndeTokenFactory {
 
     AndeBridge private immutable BRIDGE;
     UpgradeableBeacon private immutable BEACON;
-    /// @dev Holds the creation code of `AndeTokenGate`, which does not fit into this contract.
-    address private immutable GATE_CODE;
 
     /// @notice The tokens that have a pair, in the order of creation.
     IERC20Metadata[] public tokens;
     /// @notice The pair of a token, or zeros.
     mapping(IERC20Metadata token => Pair) public pairOf;
-    mapping(IERC20Metadata token => bytes) private _gateArguments;
+    mapping(IERC20Metadata token => bytes) private _gateInitializers;
 
     /// @notice A pair was created.
     event PairCreated(IERC20Metadata indexed token, address tokenBridge, address tokenGate);
@@ -45,7 +42,7 @@ contract AndeTokenFactory {
     /// @param tokenBridgeCode The implementation of `AndeTokenBridge`, which the bridge's admin can replace.
     constructor(AndeBridge bridge_, address tokenBridgeCode) {
         BEACON = new UpgradeableBeacon(tokenBridgeCode, bridge_.admin());
-        (BRIDGE, GATE_CODE) = (bridge_, CodeStoreLib.write(type(AndeTokenGate).creationCode));
+        BRIDGE = bridge_;
     }
 
     /// @notice Creates a token's pair with the token's own name, symbol and decimals. Anyone may call, once per token.
@@ -57,7 +54,8 @@ contract AndeTokenFactory {
         require(pairOf[token].tokenBridge == address(0), AlreadyRegistered(address(token)));
 
         pair.tokenBridge = address(new BeaconProxy(address(BEACON), ""));
-        _gateArguments[token] = abi.encode(
+        _gateInitializers[token] = abi.encodeWithSelector(
+            AndeTokenGate.initialize.selector,
             TokenMetadata.text(address(token), token.name.selector),
             TokenMetadata.text(address(token), token.symbol.selector),
             TokenMetadata.decimals(address(token)),
@@ -95,6 +93,6 @@ contract AndeTokenFactory {
     }
 
     function _gateInitcode(IERC20Metadata token) private view returns (bytes memory) {
-        return bytes.concat(Bytes.slice(GATE_CODE.code, CodeStoreLib.DATA_OFFSET), _gateArguments[token]);
+        return bytes.concat(type(BeaconProxy).creationCode, abi.encode(TOKEN_BEACON, _gateInitializers[token]));
     }
 }

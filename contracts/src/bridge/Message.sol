@@ -3,8 +3,11 @@ pragma solidity ^0.8.28;
 
 import {MerkleProof} from "@openzeppelin/contracts/utils/cryptography/MerkleProof.sol";
 
-/// @dev Where the genesis of a rollup has `AndeGate`.
+/// @dev Where the genesis of a rollup has `AndeGateProxy`.
 address constant GATE = address(0xa4de);
+/// @dev Where it has `AndeArrivals` and `AndeTokenBeacon`.
+address constant ARRIVALS = address(0xa4df);
+address constant TOKEN_BEACON = address(0xa4e0);
 /// @dev Account whose key is keccak256("ANDE courier"). Blocks have its transactions only for entries of the bridge.
 address constant COURIER = 0xC1C04F8fa6ce8AebAD98ec1091Df5548997b168A;
 /// @dev Levels of the tree of the rollup's messages.

@@ -53,6 +53,7 @@ interface IChainParameters {
 /// @title AndeSequencerCoordinator
 /// @notice The chain of certified batches. What counts is the quorum certificate, never the sender.
 /// @dev Holds no stake and cannot move any. An accepted batch is final: there is no overwrite, delete or revert.
+///      It works alone, or as the implementation of an `AndeProxy`, as in the production profile.
 contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
     /// @dev Bit of the guardian's mask that stops batches.
     uint8 private constant PAUSE_SUBMIT = 2;
@@ -76,7 +77,7 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         L2_CHAIN_ID = chainId;
         ROTATION_INTERVAL = rotation;
         EPOCH_LENGTH = uint64(rotation) * windows;
-        _batchHashes[0] = CONSENSUS.genesisBatchHash();
+        _startAtGenesis();
         // The consensus contract has no room for all of its code; its owner accepts this part with setCoordinator.
         if (CONSENSUS.duties() == address(0)) {
             // With a consensus contract of an earlier release these duties could never relaunch. The call always fails;
@@ -86,6 +87,12 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
             require(bytes4(refusal) == Unauthorized.selector, CoordinatorMismatch(address(this)));
             DUTIES = PartLib.make(type(ConsensusDuties).creationCode);
         }
+    }
+
+    /// @notice Initializes a proxy's storage. Only the proxy's constructor can call.
+    function initialize() public virtual {
+        require(address(this).code.length == 0, Unauthorized(msg.sender));
+        _startAtGenesis();
     }
 
     /// @inheritdoc IAndeSequencerCoordinator
@@ -157,24 +164,6 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         _checkQuorum(context, TypedDataLib.openTermDigest(context.domainSeparator, statement), qc);
         _openTerm(term, context.era);
         emit TermOpened(term, epoch);
-    }
-
-    /// @inheritdoc IAndeSequencerCoordinator
-    function takeOver(address predecessor) external {
-        require(msg.sender == address(CONSENSUS), Unauthorized(msg.sender));
-        IAndeSequencerCoordinator from = IAndeSequencerCoordinator(predecessor);
-        BatchTip memory last = from.tip();
-        _tip = last;
-        _batchHashes[last.batchIndex] = from.batchHash(last.batchIndex);
-        uint64 term = from.lastTerm();
-        if (term > last.term) _openTerm(term, CONSENSUS.era());
-        _inherit(from);
-    }
-
-    /// @inheritdoc IAndeSequencerCoordinator
-    function retire() external {
-        require(msg.sender == address(CONSENSUS), Unauthorized(msg.sender));
-        _replaced = true;
     }
 
     /// @inheritdoc IAndeForcedInclusion
@@ -307,9 +296,14 @@ contract AndeSequencerCoordinator is IAndeSequencerCoordinator, ForcedQueue {
         return "0.4.1";
     }
 
-    function _successor() internal view override returns (address) {
-        address present = CONSENSUS.coordinator();
-        return present == address(this) ? address(0) : present;
+    function _startAtGenesis() private {
+        _batchHashes[0] = CONSENSUS.genesisBatchHash();
+        _startQueue();
+    }
+
+    function _isAnotherBound() internal view override returns (bool) {
+        address bound = CONSENSUS.coordinator();
+        return bound != address(0) && bound != address(this);
     }
 
     function _pauseEnd() internal view override returns (uint64) {

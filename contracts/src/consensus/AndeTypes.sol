@@ -280,13 +280,6 @@ struct OpenTerm {
     uint64 term;
 }
 
-/// @notice Agreement to a proposed coordinator.
-struct CoordinatorApproval {
-    uint64 l2ChainId;
-    uint32 era;
-    address coordinator;
-}
-
 /// @notice Proof of possession of a signer key, bound to the owner that uses it.
 struct SignerKey {
     address owner;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {ERC1967Utils} from "@openzeppelin/contracts/proxy/ERC1967/ERC1967Utils.sol";
 import {IERC20} from "@openzeppelin/contracts/token/ERC20/IERC20.sol";
 
 import {IAndeConsensusExtension} from "../interfaces/IAndeConsensusExtension.sol";
@@ -12,7 +13,7 @@ import {CodeStoreLib} from "../libraries/CodeStoreLib.sol";
 import {ConfigLib} from "../libraries/ConfigLib.sol";
 import {PartLib} from "../libraries/PartLib.sol";
 import {ValidatorSetLib} from "../libraries/ValidatorSetLib.sol";
-import {AlreadyLaunched, CoordinatorMismatch, NotAllowed, ParamOutOfBounds} from "./AndeErrors.sol";
+import {AlreadyLaunched, CoordinatorMismatch, NotAllowed, ParamOutOfBounds, Unauthorized} from "./AndeErrors.sol";
 import {ConsensusConfig, RegistryState} from "./AndeTypes.sol";
 import {ConsensusViews} from "./ConsensusViews.sol";
 import {Guardian} from "./Guardian.sol";
@@ -81,18 +82,21 @@ contract ConsensusExtension is OwnerSlots, ConsensusViews, Guardian, Parameters 
             && (firstEpoch == 0 || !_wasLaunched())
             // A later epoch could wrap `lastFrozenEpoch` to the 0 of a new contract.
             && firstEpoch <= type(uint24).max;
-        address duties_ = _duties;
-        if (duties_ == address(0)) {
-            duties_ = address(uint160(_ask(coordinator_, IAndeSequencerCoordinator.duties.selector)));
-            _duties = duties_;
-            emit DutiesSet(duties_);
+        require(matches, CoordinatorMismatch(coordinator_));
+        if (_duties == address(0)) {
+            _setDuties(address(uint160(_ask(coordinator_, IAndeSequencerCoordinator.duties.selector))));
         }
-        require(matches && duties_.code.length != 0, CoordinatorMismatch(coordinator_));
         _live.coordinator = coordinator_;
         // Together with the coordinator: no launch can come between them.
         _live.era = uint24(_ask(coordinator_, IRunningChainCoordinator.firstEra.selector));
         _firstEpoch = uint32(firstEpoch);
         emit CoordinatorSet(coordinator_);
+    }
+
+    /// @inheritdoc IAndeConsensusExtension
+    function setDuties(address code) external {
+        require(msg.sender == ERC1967Utils.getAdmin(), Unauthorized(msg.sender));
+        _setDuties(code);
     }
 
     /// @inheritdoc IAndeConsensusExtension

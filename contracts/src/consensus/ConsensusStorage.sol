@@ -8,7 +8,7 @@ import {ReentrancyGuardTransient} from "@openzeppelin/contracts/utils/Reentrancy
 import {IAndeConsensusEvents} from "../interfaces/IAndeConsensusEvents.sol";
 import {IQuorumVerifier} from "../interfaces/IQuorumVerifier.sol";
 import {TypedDataLib} from "../libraries/TypedDataLib.sol";
-import {EpochNotFrozen, NotLaunched, Unauthorized, UnknownValidator} from "./AndeErrors.sol";
+import {EpochNotFrozen, NotLaunched, ParamOutOfBounds, Unauthorized, UnknownValidator} from "./AndeErrors.sol";
 import {
     EpochRecord,
     EpochSet,
@@ -24,7 +24,7 @@ import {
 /// @title ConsensusStorage
 /// @notice Storage of the consensus contract, shared by the contract, its extension and its duties.
 /// @dev All of them run on the same storage, so all state variables but the owner are declared here and nowhere else, and
-///      nothing here may depend on an immutable. The contracts are not upgradeable.
+///      nothing here may depend on an immutable. An upgrade may only append variables.
 abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTransient {
     /// @dev One token; weights are counted in it.
     uint256 internal constant WEIGHT_UNIT = 1e18;
@@ -68,18 +68,10 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     IERC20 internal _token;
     IQuorumVerifier internal _verifier;
 
-    /// @dev Code of exits, slashing, downtime and halts; set once, with the first coordinator.
+    /// @dev Code of exits, slashing, downtime and halts.
     address internal _duties;
     /// @dev Slashed stake that was not yet sent to the sink. Shares the slot of _duties, which every slash reads.
     uint96 internal _sinkOwed;
-    address internal _pendingCoordinator;
-    /// @dev Earliest time of the replacement without an approval.
-    uint64 internal _coordinatorReadyAt;
-    /// @dev Last epoch that was frozen when the coordinator was proposed, and the era then.
-    uint32 internal _coordinatorEpoch;
-    uint24 internal _coordinatorEra;
-    /// @dev True when a quorum agreed to the proposal.
-    bool internal _coordinatorApproved;
     address internal _guardian;
     /// @dev End of the pause, or the time it was lifted.
     uint64 internal _pausedUntil;
@@ -97,10 +89,6 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     EpochSet internal _haltedSet;
     /// @dev Time of the oldest halt whose absent candidates may still have their seats.
     uint64 internal _rollCallAt;
-    /// @dev Earliest time of the replacement while the approval of a quorum is valid.
-    uint64 internal _approvedReadyAt;
-    /// @dev When approvals of a coordinator expire. Only its first proposal sets this, because the signatures name no time.
-    mapping(address coordinator => uint256) internal _approvalExpiry;
 
     modifier whenLaunched() {
         _requireLaunched();
@@ -110,6 +98,13 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     modifier whenLaunchedOnce() {
         require(_wasLaunched(), NotLaunched());
         _;
+    }
+
+    function _setDuties(address code) internal {
+        // A call of an account without code would succeed.
+        require(code.code.length != 0, ParamOutOfBounds("duties", 1, type(uint160).max));
+        _duties = code;
+        emit DutiesSet(code);
     }
 
     function _requireLaunched() internal view {

@@ -4,7 +4,6 @@ pragma solidity ^0.8.28;
 import {IAndeConsensusCore} from "../interfaces/IAndeConsensusCore.sol";
 import {BatchLib} from "../libraries/BatchLib.sol";
 import {ScheduleLib} from "../libraries/ScheduleLib.sol";
-import {TypedDataLib} from "../libraries/TypedDataLib.sol";
 import {ValidatorSetLib} from "../libraries/ValidatorSetLib.sol";
 import {EpochAlreadyFrozen, EpochNotOpen, NotLaunched, PausedFor, Unauthorized} from "./AndeErrors.sol";
 import {EpochSet, LiveState, QuorumContext} from "./AndeTypes.sol";
@@ -15,9 +14,6 @@ import {SetFreezer} from "./SetFreezer.sol";
 /// @notice Launch, frozen sets, the seed chain, and what each accepted batch changes.
 /// @dev The set of epoch e + 2 is frozen once a batch of epoch e was accepted and never changes afterwards.
 abstract contract EpochManager is ScheduleReader, SetFreezer, IAndeConsensusCore {
-    uint256 private immutable CACHED_CHAIN_ID = block.chainid;
-    bytes32 private immutable CACHED_SEPARATOR = TypedDataLib.domainSeparator(address(this));
-
     /// @dev At most this many proposers are recorded per skipped window: a longer outage is a fault of the network,
     ///      and the work of a batch stays bounded.
     uint256 internal constant MAX_RECORDED_SKIPS = 8;
@@ -92,12 +88,6 @@ abstract contract EpochManager is ScheduleReader, SetFreezer, IAndeConsensusCore
         require(!paused, PausedFor(PAUSE_SUBMIT, _pausedUntil));
     }
 
-    /// @dev Only in this contract's own code: the extension has another address. A fork of the settlement chain
-    ///      changes the chain id and with it the domain.
-    function _cachedSeparator() private view returns (bytes32) {
-        return block.chainid == CACHED_CHAIN_ID ? CACHED_SEPARATOR : _domainSeparator();
-    }
-
     /// @dev Freezes the first two epochs from the candidates.
     function _launch() internal {
         _live.flags |= LAUNCHED;
@@ -124,7 +114,7 @@ abstract contract EpochManager is ScheduleReader, SetFreezer, IAndeConsensusCore
     }
 
     function _fillContext(QuorumContext memory context, uint32 era_, EpochSet memory set, uint256 rules) private view {
-        context.domainSeparator = _cachedSeparator();
+        context.domainSeparator = _domainSeparator();
         context.era = era_;
         context.setPtr = set.ptr;
         context.size = set.size;

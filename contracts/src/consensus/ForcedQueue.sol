@@ -13,8 +13,7 @@ import {
     ForcedOverdue,
     ForcedRange,
     ForcedSize,
-    NotEscapable,
-    Unauthorized
+    NotEscapable
 } from "./AndeErrors.sol";
 import {BatchHeader, BatchTip, ForcedEntry, QueuedTransaction, QueueState} from "./AndeTypes.sol";
 
@@ -59,35 +58,16 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     uint64 private _escapeAnnouncedAt;
     /// @dev Era in which `QueueState.openedTerm` was opened.
     uint32 internal _openedEra;
-    /// @dev True once a successor took over.
-    bool internal _replaced;
     /// @dev Start of the last recovery. It covers the entries that were overdue at that time.
     uint64 private _recoveryStart;
-
-    /// @dev What the coordinator before this one left waiting: the entries below `upTo`.
-    struct Inheritance {
-        IAndeSequencerCoordinator from;
-        uint48 since;
-        uint48 upTo;
-        uint48 head;
-        /// Their fees, which count as equal.
-        uint112 fees;
-    }
-
-    Inheritance private _inherited;
-
-    constructor() {
-        // From here on the slot is never zero, which makes each first use of it cheaper.
-        _queue.lastEscapeAt = uint64(block.timestamp);
-    }
 
     /// @inheritdoc IAndeForcedInclusion
     function enqueueForced(bytes calldata rawTx) external payable returns (uint64 index) {
         require(rawTx.length != 0 && rawTx.length <= MAX_FORCED_BYTES, ForcedSize(rawTx.length));
         QueueState memory queue = _loadQueue();
         index = queue.forcedTail;
-        // What a successor got before it takes over would stand in the place of the entries that it inherits.
-        if (index == 0 ? _successor() != address(0) : _replaced) revert CoordinatorMismatch(address(this));
+        // No batch would consume the entries of a proxy's implementation.
+        if (index == 0 && _isAnotherBound()) revert CoordinatorMismatch(address(this));
         uint256 fee = _feeOf(queue);
         require(msg.value >= fee, FeeTooLow(fee));
 
@@ -130,9 +110,7 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     /// @inheritdoc IAndeForcedInclusion
     function forcedEntry(uint64 index) external view returns (ForcedEntry memory entry) {
         QueuedTransaction memory queued = _queued[index];
-        if (queued.enqueuedAt == 0) {
-            return index < _inherited.upTo ? _inherited.from.forcedEntry(index) : entry;
-        }
+        if (queued.enqueuedAt == 0) return entry;
         entry.acc = queued.acc;
         entry.enqueuedAt = queued.enqueuedAt;
         entry.l1Block = queued.l1Block;
@@ -176,39 +154,13 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
         return MAX_FORCED_PER_BATCH;
     }
 
-    // Succession ----------------------------------------------------------------------------------
-
-    /// @inheritdoc IAndeForcedInclusion
-    function handOver() external {
-        require(msg.sender == _successor() && !_replaced, Unauthorized(msg.sender));
-        _replaced = true;
-        QueueState memory queue = _loadQueue();
-        uint256 fees = _feesBefore(queue.forcedTail) - _feesBefore(queue.forcedHead);
-        Address.sendValue(payable(msg.sender), fees);
-    }
-
-    /// @dev Fees of the entries that are taken over; no other money.
-    receive() external payable {
-        require(msg.sender == address(_inherited.from), Unauthorized(msg.sender));
-    }
-
-    /// @dev The coordinator that the consensus contract names, when it is another one.
-    function _successor() internal view virtual returns (address);
-
-    /// @dev The waiting entries of the coordinator before this one are due as if they came now. One that is broken may keep
-    ///      the fees, but not the entries. One that has served never serves again: its old entries would be in the way.
-    function _inherit(IAndeSequencerCoordinator from) internal {
-        bool isNew = address(from) != address(this) && !_replaced && _queue.forcedTail == 0;
-        require(isNew, CoordinatorMismatch(address(this)));
-        (uint64 head, uint64 tail,,) = from.forcedState();
-        (_queue.forcedHead, _queue.forcedTail) = (head, tail);
+    function _startQueue() internal {
+        // From here on the slot is never zero, which makes each first use of it cheaper.
         _queue.lastEscapeAt = uint64(block.timestamp);
-        _catchUpUntil = from.catchUpEnd();
-        _inherited = Inheritance(from, uint48(block.timestamp), uint48(tail), uint48(head), 0);
-        uint256 before = address(this).balance;
-        try from.handOver() {} catch {}
-        _inherited.fees = uint112(address(this).balance - before);
     }
+
+    /// @dev Whether the consensus contract names another coordinator.
+    function _isAnotherBound() internal view virtual returns (bool);
 
     // Batches -------------------------------------------------------------------------------------
 
@@ -395,22 +347,16 @@ abstract contract ForcedQueue is IAndeForcedInclusion {
     function _deadline(uint64 index, uint64 pauseEnd) private view returns (uint64 deadline) {
         QueuedTransaction storage entry = _queued[index];
         deadline = entry.dueAt;
-        if (deadline == 0) deadline = _inherited.since + FORCED_DELAY;
         if (entry.enqueuedAt < pauseEnd && pauseEnd + FORCED_DELAY > deadline) deadline = pauseEnd + FORCED_DELAY;
     }
 
     /// @dev Accumulator of the entries before `index`.
     function _accBefore(uint64 index) internal view returns (bytes32) {
-        if (index == 0) return bytes32(0);
-        bytes32 acc = _queued[index - 1].acc;
-        return acc == 0 ? _inherited.from.forcedEntry(index - 1).acc : acc;
+        return index == 0 ? bytes32(0) : _queued[index - 1].acc;
     }
 
     /// @dev Fees of the entries before `index`.
     function _feesBefore(uint64 index) private view returns (uint256) {
-        if (index == 0) return 0;
-        uint256 fees = _queued[index - 1].feesUpTo;
-        if (fees != 0 || index <= _inherited.head) return fees;
-        return uint256(_inherited.fees) * (index - _inherited.head) / (_inherited.upTo - _inherited.head);
+        return index == 0 ? 0 : _queued[index - 1].feesUpTo;
     }
 }

@@ -9,8 +9,8 @@ import {BatchTip} from "./AndeTypes.sol";
 
 /// @title RunningChainCoordinator
 /// @notice The chain of certified batches of a chain that others made up to some height: batch 1 starts with the next.
-/// @dev `setCoordinator` takes first epoch and era from here, so the chain cannot be launched with others. Who replaces
-///      this coordinator has the same two numbers, because nodes ask the present one for them.
+/// @dev `setCoordinator` takes first epoch and era from here, so the chain cannot be launched with others. An upgrade must
+///      have the same two numbers, because nodes read them.
 contract RunningChainCoordinator is AndeSequencerCoordinator, IRunningChainCoordinator {
     /// @dev Ids of sets have 24 bits for the epoch, and so has the era: half of them are left for what comes.
     uint256 private constant MAX_FIRST = 1 << 23;
@@ -28,12 +28,16 @@ contract RunningChainCoordinator is AndeSequencerCoordinator, IRunningChainCoord
             uint256 height = _within(firstHeight_ / EPOCH_LENGTH, 1, MAX_FIRST) * EPOCH_LENGTH;
             _checkEqual("firstHeight", firstHeight_, height);
             _checkEqual("firstEra", firstEra_, _within(firstEra_, 1, MAX_FIRST));
-            uint64 last = firstHeight_ - 1;
-            uint64 term = uint64(uint256(last / ROTATION_INTERVAL) << BatchLib.TERM_SKIP_BITS);
-            _tip = BatchTip({batchIndex: 0, endHeight: last, term: term, acceptedAt: 0});
         }
         FIRST_HEIGHT = firstHeight_;
         FIRST_ERA = firstEra_;
+        _startAtFirstHeight();
+    }
+
+    /// @inheritdoc AndeSequencerCoordinator
+    function initialize() public override {
+        super.initialize();
+        _startAtFirstHeight();
     }
 
     /// @inheritdoc IRunningChainCoordinator
@@ -44,6 +48,12 @@ contract RunningChainCoordinator is AndeSequencerCoordinator, IRunningChainCoord
     /// @inheritdoc IRunningChainCoordinator
     function firstEra() external view returns (uint32) {
         return FIRST_ERA;
+    }
+
+    function _startAtFirstHeight() private {
+        uint64 last = FIRST_HEIGHT - 1;
+        uint64 term = uint64(uint256(last / ROTATION_INTERVAL) << BatchLib.TERM_SKIP_BITS);
+        _tip = BatchTip({batchIndex: 0, endHeight: last, term: term, acceptedAt: 0});
     }
 
     function _within(uint256 value, uint256 min, uint256 max) private pure returns (uint256) {

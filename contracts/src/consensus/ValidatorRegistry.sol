@@ -34,7 +34,7 @@ import {EpochManager} from "./EpochManager.sol";
 abstract contract ValidatorRegistry is EpochManager {
     using SafeERC20 for IERC20;
 
-    /// @dev Production profile: no stake before the code that pays it out is bound (with the first coordinator).
+    /// @dev Production profile: nobody stakes before the owner has chosen the coordinator.
     bool private immutable NEEDS_COORDINATOR;
 
     struct Registration {

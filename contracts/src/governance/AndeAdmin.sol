@@ -12,7 +12,7 @@ import {IExitableBridge} from "../interfaces/IExitable.sol";
 import {AndeProxy} from "./AndeProxy.sol";
 
 /// @title AndeAdmin
-/// @notice Upgrades the bridge's contracts, replaces the attester committee, and pays out what no proof assigns.
+/// @notice Upgrades a chain's contracts on L1 and on the rollup, replaces the attester committee, and pays out what no proof assigns.
 /// @dev The owner proposes calls. They take effect after 2 days if the validators and the attesters approve, and after 14
 ///      days if one of the two approves and the other does not oppose. No party acts alone. A vote reads only the contract of
 ///      the voter's party, so two parties can repair the contract of the third.
@@ -87,12 +87,14 @@ contract AndeAdmin {
     /// @notice The proposal lacks an approval that it needs.
     error ProposalNotApproved(uint64 id);
 
-    /// @dev The caller is the bridge's proxy.
+    /// @dev On a chain with a bridge, the caller is the bridge's proxy.
     /// @param consensus The consensus contract, which names the owner and the validators.
-    /// @param attestersCode The implementation of `AndeAttesters`.
+    /// @param attestersCode The implementation of `AndeAttesters`, or zero on a chain without a bridge.
     /// @param committee The first attester committee.
     constructor(address consensus, address attestersCode, Committee memory committee) {
-        (CONSENSUS, BRIDGE) = (IAndeConsensus(consensus), IExitableBridge(msg.sender));
+        CONSENSUS = IAndeConsensus(consensus);
+        if (attestersCode == address(0)) return;
+        BRIDGE = IExitableBridge(msg.sender);
         bytes memory initializer = abi.encodeCall(AndeAttesters.initialize, (committee));
         ATTESTERS = AndeAttesters(address(new AndeProxy(address(this), attestersCode, initializer)));
     }
@@ -145,8 +147,9 @@ contract AndeAdmin {
     }
 
     /// @notice Makes the calls of the open proposal, from `dueAt` on. Anyone may call.
+    /// @dev The value pays the forced queue for each call on the rollup. The caller gets the rest back.
     /// @param id The proposal's number.
-    function execute(uint64 id) external {
+    function execute(uint64 id) external payable {
         Proposal storage proposal = _open(id);
         uint256 due = _dueAt(proposal);
         require(due != 0, ProposalNotApproved(id));
@@ -154,9 +157,12 @@ contract AndeAdmin {
         proposal.proposedAt = 0;
         emit Executed(id);
         for (uint256 i = 0; i < proposal.calls.length; ++i) {
+            Call memory call = proposal.calls[i];
+            uint256 fee = bytes4(call.data) == IExitableBridge.callOnRollup.selector ? BRIDGE.fee() : 0;
             // slither-disable-next-line unused-return
-            Address.functionCall(proposal.calls[i].target, proposal.calls[i].data);
+            Address.functionCallWithValue(call.target, call.data, fee);
         }
+        if (msg.value != 0) Address.sendValue(payable(msg.sender), address(this).balance);
     }
 
     /// @notice The open proposal. All results are zero without one.
@@ -180,7 +186,12 @@ contract AndeAdmin {
         count = counts[uint8(choice)];
     }
 
-    /// @notice The proxy of the attester committee.
+    /// @notice The bridge, or zero on a chain without one.
+    function bridge() external view returns (IExitableBridge) {
+        return BRIDGE;
+    }
+
+    /// @notice The proxy of the attester committee, or zero on a chain without a bridge.
     function attesters() external view returns (AndeAttesters) {
         return ATTESTERS;
     }
@@ -192,7 +203,8 @@ contract AndeAdmin {
         if (opposition[Party.Validators] || opposition[Party.Attesters]) return 0;
         (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
         if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
-        return byAttesters || (byValidators && _isBridgeCurrent()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+        bool isEnough = byAttesters || (byValidators && (address(BRIDGE) == address(0) || _isBridgeCurrent()));
+        return isEnough ? proposal.proposedAt + ABSENCE_DELAY : 0;
     }
 
     /// @dev A broken bridge is not current, and must not make the proposal that repairs it unreadable.

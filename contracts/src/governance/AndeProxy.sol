@@ -11,7 +11,7 @@ import {Unauthorized} from "../consensus/AndeErrors.sol";
 /// @dev The upgrade is code of the proxy, so a broken implementation cannot prevent it.
 abstract contract ProxyBase is Proxy {
     /// @dev The implementation decides whether it accepts ether without a call.
-    receive() external payable {
+    receive() external payable virtual {
         _fallback();
     }
 
@@ -34,7 +34,7 @@ abstract contract ProxyBase is Proxy {
 }
 
 /// @title AndeProxy
-/// @notice The proxy of the attester committee and of the exit contract.
+/// @notice The proxy of the coordinator, of the attester committee and of the exit contract.
 contract AndeProxy is ProxyBase {
     /// @param admin The only account that can upgrade.
     /// @param implementation The first code.

@@ -62,9 +62,6 @@ interface IAndeConsensusEvents {
     event ParamUpdated(bytes32 indexed key, uint256 oldValue, uint256 newValue, uint64 fromEpoch);
     /// @notice The changed parameters act from this epoch on.
     event ParamsEffective(uint64 indexed epoch);
-    event CoordinatorProposed(address indexed coordinator, uint64 readyAt);
-    event CoordinatorApproved(address indexed coordinator, uint64 readyAt);
-    event CoordinatorWithdrawn(address indexed coordinator);
     event GuardianSet(address indexed guardian);
     event Paused(uint8 mask, uint64 until);
     event Unpaused(uint8 mask);

@@ -27,11 +27,14 @@ interface IAndeConsensusExtension is IAndeConsensusEvents {
     /// @custom:reverts AlreadyLaunched, ParamOutOfBounds, NotAllowed
     function configure(ConsensusConfig calldata config_) external;
 
-    /// @notice Sets the coordinator; possible before launch, and once after launch when none was set. Later ones:
-    ///         proposeCoordinator.
-    /// @dev The first one also brings the code of exits, slashing and halts, for ever: see `duties`.
+    /// @notice Sets the coordinator; possible before launch, and once after launch when none was set.
+    /// @dev In the test profile, the first one also brings the code of exits, slashing and halts: see `duties`.
     /// @custom:reverts CoordinatorMismatch when it was built for another consensus contract or other parameters
     function setCoordinator(address coordinator_) external;
+
+    /// @notice Replaces the code of exits, slashing and halts. Only the admin of the production profile's proxy may call.
+    /// @param code A `ConsensusDuties`.
+    function setDuties(address code) external;
 
     /// @notice Replaces the stake token; before the first registration only.
     function setStakeToken(address token) external;
@@ -190,7 +193,8 @@ interface IAndeConsensusExtension is IAndeConsensusEvents {
     /// @notice The coordinator; zero before the first one.
     function coordinator() external view returns (address);
 
-    /// @notice Contract with the code of exits, slashing, downtime and halts; zero before the first coordinator.
+    /// @notice Contract with the code of exits, slashing, downtime and halts. In the test profile it is zero before the
+    ///         first coordinator.
     function duties() external view returns (address);
 
     /// @notice Verifier that the next stored set will use.

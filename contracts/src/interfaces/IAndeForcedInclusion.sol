@@ -44,17 +44,12 @@ interface IAndeForcedInclusion {
     ///      last certified batch are void, and so is an opened term; the first block of the new era must begin with the
     ///      entries. Its state root is zero: the next certified batch has it. `tip().acceptedAt` stays, it is the time of
     ///      the last certified batch.
-    /// @custom:reverts NotEscapable, Unauthorized when the coordinator was replaced
+    /// @custom:reverts NotEscapable, Unauthorized when the consensus contract names another coordinator
     function escapeBatch() external;
 
     /// @notice Pays out what the caller earned: as `feeRecipient` of batches that consumed entries, or by escapes.
     /// @param to Receiver of the payment.
     function claimFees(address to) external;
-
-    /// @notice Sends the fees of all waiting entries to the coordinator that took over, which has the queue from now on. Who
-    ///         earned fees before claims them here.
-    /// @custom:reverts Unauthorized for anybody else
-    function handOver() external;
 
     /// @notice Unclaimed fees of an account, wei.
     function feesOf(address account) external view returns (uint256);

@@ -89,16 +89,6 @@ interface IAndeSequencerCoordinator is IAndeForcedInclusion, IAndeBlobStaging {
     /// @param qc Certificate over OpenTerm; `attempt` must be 0.
     function openTerm(uint64 epoch, uint64 term, QuorumCert calldata qc) external;
 
-    /// @notice Goes on where another coordinator stands: its last batch, its terms, its forced queue. Called by the consensus
-    ///         contract when this one replaces it. Earlier batches are asked of the coordinator that accepted them.
-    /// @custom:reverts Unauthorized for anybody else, CoordinatorMismatch when this one has served before
-    function takeOver(address predecessor) external;
-
-    /// @notice Closes the forced queue of a replaced coordinator. Only the consensus contract calls this, after `takeOver`.
-    /// @dev Fees of waiting entries that the successor did not collect with `handOver` stay here permanently.
-    /// @custom:reverts Unauthorized
-    function retire() external;
-
     /// @notice Dry run of a submission of any kind: reverts with the same errors. Everything but the data itself
     ///         (calldata bytes, blobs of the transaction) is checked.
     function checkBatch(

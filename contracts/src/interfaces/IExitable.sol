@@ -18,6 +18,16 @@ interface IExitableBridge is IExitable {
     /// @notice Whether the bridge has not ended, and its newest record is of the chain's present era.
     function isCurrent() external view returns (bool);
 
+    /// @notice The forced queue's current fee for a message. The queue keeps the whole value of `sendMessage`.
+    /// @return price The fee, but at most 0.01 ether. While the queue demands more, it rejects messages.
+    function fee() external view returns (uint256 price);
+
+    /// @notice Has the gate make a call on the rollup, such as an upgrade. Only the admin may call, also during a strike.
+    ///         The value pays the forced queue.
+    /// @param to The contract on the rollup.
+    /// @param input The call's input, at most 8,192 bytes.
+    function callOnRollup(address to, bytes calldata input) external payable;
+
     /// @notice Lets a message take effect that the exit contract has found in the final state. Only that contract may call.
     /// @param message The message. The call reverts if it has been claimed.
     function releaseMessage(Message calldata message) external;

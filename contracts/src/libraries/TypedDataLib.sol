@@ -3,7 +3,7 @@ pragma solidity ^0.8.28;
 
 import {MessageHashUtils} from "@openzeppelin/contracts/utils/cryptography/MessageHashUtils.sol";
 
-import {Checkpoint, CoordinatorApproval, OpenTerm, SignerKey, Vote} from "../consensus/AndeTypes.sol";
+import {Checkpoint, OpenTerm, SignerKey, Vote} from "../consensus/AndeTypes.sol";
 
 /// @title TypedDataLib
 /// @notice EIP-712 domain and the message types that validators sign.
@@ -23,9 +23,6 @@ library TypedDataLib {
         keccak256("OpenTerm(uint64 l2ChainId,uint32 era,uint64 epoch,uint64 term)");
     bytes32 internal constant SIGNER_KEY_TYPEHASH =
         keccak256("SignerKey(address owner,address signer,bytes32 p2pPeerId,uint256 nonce,uint256 deadline)");
-
-    bytes32 internal constant COORDINATOR_APPROVAL_TYPEHASH =
-        keccak256("CoordinatorApproval(uint64 l2ChainId,uint32 era,address coordinator)");
 
     /// @notice Separator of the consensus contract on this chain.
     function domainSeparator(address verifyingContract) internal view returns (bytes32) {
@@ -62,18 +59,6 @@ library TypedDataLib {
             ptr := signerKey
         }
         return _digest(domain, SIGNER_KEY_TYPEHASH, ptr, 5);
-    }
-
-    function coordinatorApprovalDigest(bytes32 domain, CoordinatorApproval memory approval)
-        internal
-        pure
-        returns (bytes32)
-    {
-        uint256 ptr;
-        assembly ("memory-safe") {
-            ptr := approval
-        }
-        return _digest(domain, COORDINATOR_APPROVAL_TYPEHASH, ptr, 3);
     }
 
     /// @dev Digest of a struct of `words` value types, whose memory is what abi.encode would copy.

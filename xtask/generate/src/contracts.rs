@@ -61,25 +61,30 @@ const CONTRACTS: [(&str, &str); 22] = [
     ("PayloadLog", "payloads/PayloadLog.sol"),
 ];
 
-/// Contracts whose fallback runs the code of other contracts on their own storage: the callers'
-/// ABI is that of all of them.
+/// Contracts whose code runs on the storage of the first one: the callers' ABI is that of all of them.
 const EXTENSIONS: [(&str, &str, &str); 3] = [
     ("AndeConsensus", "ConsensusExtension", "consensus/ConsensusExtension.sol"),
     ("AndeConsensus", "ConsensusDuties", "consensus/ConsensusDuties.sol"),
-    ("AndeConsensus", "ConsensusGovernance", "consensus/ConsensusGovernance.sol"),
+    ("AndeGate", "AndeGateProxy", "bridge/AndeGateProxy.sol"),
 ];
 
 /// Another profile of a contract: the same storage and functions, made by another constructor.
 const PROFILES: [(&str, &str, &str); 1] =
     [("AndeConsensus", "AndeConsensusMainnet", "consensus/AndeConsensusMainnet.sol")];
 
-/// The contracts of which `ande network` needs only the creation code.
-const CREATION_CODE: [(&str, &str); 5] = [
+/// The contracts of which a deployment or a genesis needs only the code.
+const CODE_ONLY: [(&str, &str); 11] = [
     ("AndeTimelock", "governance/AndeTimelock.sol"),
+    ("AndeProxy", "governance/AndeProxy.sol"),
     ("AndeStakeToken", "token/AndeStakeToken.sol"),
     ("AndeConsensusMainnet", "consensus/AndeConsensusMainnet.sol"),
+    ("ConsensusImplementation", "consensus/ConsensusImplementation.sol"),
     ("ConsensusExtension", "consensus/ConsensusExtension.sol"),
     ("ConsensusDuties", "consensus/ConsensusDuties.sol"),
+    ("AndeGateProxy", "bridge/AndeGateProxy.sol"),
+    ("AndeArrivals", "bridge/AndeArrivals.sol"),
+    ("AndeTokenBeacon", "bridge/AndeTokenBeacon.sol"),
+    ("AndeFeesProxy", "fees/AndeFeesProxy.sol"),
 ];
 
 /// "Transient storage can break composability": every reentrancy guard of OpenZeppelin triggers it;
@@ -201,7 +206,7 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
         .build(SolcCompiler::Specific(solc))?;
     let files = CONTRACTS.into_iter().map(|(_, file)| file);
     let files = files.chain(PROFILES.into_iter().map(|(_, _, file)| file));
-    let files = files.chain(CREATION_CODE.into_iter().map(|(_, file)| file));
+    let files = files.chain(CODE_ONLY.into_iter().map(|(_, file)| file));
     let output =
         project.compile_files(files.map(|file| src.join(file)).collect::<BTreeSet<_>>())?;
     if output.has_compiler_errors() || output.has_compiler_warnings() {
@@ -224,11 +229,11 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
             add_items(&mut abi.events, &second.events);
             add_items(&mut abi.errors, &second.errors);
         }
-        texts.insert(format!("{ABI_DIR}/{name}.json"), render(name, &artifact)?);
+        let known = items(name, &artifact)?;
+        texts.insert(format!("{ABI_DIR}/{name}.json"), render(name, &known, &artifact)?);
         for (_, profile, file) in PROFILES.iter().filter(|(of, _, _)| *of == name) {
             let second = find(profile, file)?;
             same_storage(name, &layout, profile, &second)?;
-            let known = items(name, &artifact)?;
             let mut own = items(profile, &second)?;
             own.retain(|item| !known.contains(item));
             let text = format!("[\n{}\n]\n", own.join(",\n"));
@@ -241,10 +246,8 @@ fn compile(root: &Path) -> Result<BTreeMap<String, String>> {
         };
         texts.insert(file, layout);
     }
-    for (name, file) in CREATION_CODE {
-        let artifact = find(name, file)?;
-        let code = linked(name, artifact.bytecode.as_ref().map(|code| &code.object))?;
-        texts.insert(format!("{CODE_DIR}/{name}.hex"), format!("{code}\n"));
+    for (name, file) in CODE_ONLY {
+        texts.insert(format!("{CODE_DIR}/{name}.json"), render(name, &[], &find(name, file)?)?);
     }
     Ok(texts)
 }
@@ -287,7 +290,7 @@ fn add_items<T: Clone + PartialEq>(
 }
 
 /// ABI and bytecode, one line per ABI item, so that a change is readable in a diff.
-fn render(name: &str, artifact: &ConfigurableContractArtifact) -> Result<String> {
+fn render(name: &str, abi: &[String], artifact: &ConfigurableContractArtifact) -> Result<String> {
     let creation = artifact.bytecode.as_ref().map(|code| &code.object);
     let deployed = artifact
         .deployed_bytecode
@@ -295,7 +298,7 @@ fn render(name: &str, artifact: &ConfigurableContractArtifact) -> Result<String>
         .and_then(|code| code.bytecode.as_ref())
         .map(|code| &code.object);
     let mut text = String::from("{\"abi\":[\n");
-    text.push_str(&items(name, artifact)?.join(",\n"));
+    text.push_str(&abi.join(",\n"));
     write!(
         text,
         "\n],\n\"bytecode\":\"{}\",\n\"deployedBytecode\":\"{}\"}}\n",

@@ -8,8 +8,18 @@ use eyre::{Context as _, Result, ensure};
 const LAYOUT_DIR: &str = "contracts/snapshots/proxies";
 
 /// The contracts that run behind a proxy.
-pub(crate) const CONTRACTS: [&str; 4] =
-    ["AndeBridge", "AndeAttesters", "AndeExit", "AndeTokenBridge"];
+pub(crate) const CONTRACTS: [&str; 10] = [
+    "AndeConsensus",
+    "AndeSequencerCoordinator",
+    "RunningChainCoordinator",
+    "AndeBridge",
+    "AndeAttesters",
+    "AndeExit",
+    "AndeTokenBridge",
+    "AndeGate",
+    "AndeFees",
+    "AndeTokenGate",
+];
 
 /// Compares a contract's layout with all released ones, and returns the file that keeps it.
 pub(crate) fn check(root: &Path, name: &str, layout: &str) -> Result<String> {
