@@ -47,6 +47,22 @@ binding!(surplus, AndeSurplus, "abi/AndeSurplus.json");
 binding!(token_bridge, AndeTokenBridge, "abi/AndeTokenBridge.json");
 binding!(token_gate, AndeTokenGate, "abi/AndeTokenGate.json");
 
+/// The contracts of which a deployment or a genesis needs only the code.
+#[allow(missing_docs, unreachable_pub, clippy::all, clippy::pedantic)]
+pub mod code {
+    alloy::sol!(AndeTimelock, "code/AndeTimelock.json");
+    alloy::sol!(AndeProxy, "code/AndeProxy.json");
+    alloy::sol!(AndeStakeToken, "code/AndeStakeToken.json");
+    alloy::sol!(AndeConsensusMainnet, "code/AndeConsensusMainnet.json");
+    alloy::sol!(ConsensusImplementation, "code/ConsensusImplementation.json");
+    alloy::sol!(ConsensusExtension, "code/ConsensusExtension.json");
+    alloy::sol!(ConsensusDuties, "code/ConsensusDuties.json");
+    alloy::sol!(AndeGateProxy, "code/AndeGateProxy.json");
+    alloy::sol!(AndeArrivals, "code/AndeArrivals.json");
+    alloy::sol!(AndeTokenBeacon, "code/AndeTokenBeacon.json");
+    alloy::sol!(AndeFeesProxy, "code/AndeFeesProxy.json");
+}
+
 #[cfg(test)]
 mod tests {
     use alloy::{primitives::Address, sol_types::SolConstructor as _};

@@ -4,7 +4,7 @@
 //! [`AndeSequencerCoordinator`] accepts batches and queues forced transactions. [`AndeBridge`] and
 //! [`AndeGate`] are the L1 and rollup ends of the bridge.
 //!
-//! `cargo xtask gen` writes the files in `abi/` from `contracts/src`, and CI checks that they are
+//! `cargo xtask gen` writes the files in `abi/` and `code/` from `contracts/src`, and CI checks that they are
 //! current, so building this crate needs no Solidity compiler.
 //!
 //! Functions such as [`batch_header_to_sol`] convert between the contracts' structs and the types
@@ -14,12 +14,15 @@ mod bindings;
 mod convert;
 mod create2;
 mod error;
+mod proxy;
+pub mod rollup;
 
 pub use bindings::{
     admin::AndeAdmin,
     attesters::AndeAttesters,
     bridge::AndeBridge,
     bridge_proxy::AndeBridgeProxy,
+    code,
     consensus::{self, AndeConsensus},
     coordinator::{self, AndeSequencerCoordinator},
     exit::AndeExit,
@@ -45,3 +48,4 @@ pub use convert::{
 };
 pub use create2::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 pub use error::{ContractError, Reverted};
+pub use proxy::{ADMIN_SLOT, IMPLEMENTATION_SLOT};

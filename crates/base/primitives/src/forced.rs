@@ -1,12 +1,14 @@
 //! Forced transactions: queued on the settlement chain, consumed in order by blocks.
 
-use alloy_primitives::{Address, B256, Bytes, keccak256};
+use alloy_primitives::{Address, B256, Bytes, address, keccak256};
 use alloy_rlp::{RlpDecodable, RlpEncodable};
 use alloy_sol_types::SolValue as _;
 use serde::{Deserialize, Serialize};
 
 use crate::{Canonical, DecodeError};
 
+/// The address of the gate, which receives the bridge's entries on a chain with a bridge.
+pub const GATE: Address = address!("0x000000000000000000000000000000000000a4de");
 /// Most entries of the queue that one batch, and so one block, consumes (the coordinator's
 /// `maxForcedPerBatch`).
 pub const MAX_FORCED_PER_BATCH: u64 = 32;

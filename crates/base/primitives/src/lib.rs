@@ -64,7 +64,7 @@ pub use committee::{
 };
 pub use epoch_set::EpochSet;
 pub use forced::{
-    ForcedOutcome, ForcedPosition, ForcedTransaction, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH,
+    ForcedOutcome, ForcedPosition, ForcedTransaction, GATE, MAX_FORCED_BYTES, MAX_FORCED_PER_BATCH,
     forced_accumulator,
 };
 pub use ids::{Epoch, Era, Height, Round, Skip, Term, Window};

@@ -80,7 +80,7 @@ enum Command {
         #[command(subcommand)]
         command: OwnerCommand,
     },
-    /// Read, approve, veto or execute a proposal to change the bridge
+    /// Read, approve, veto or execute a proposal to repair the contracts
     ///
     /// The owner proposes, and the validators and the attesters vote. See
     /// docs/chain-owners/repair.md.

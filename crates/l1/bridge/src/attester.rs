@@ -1,6 +1,6 @@
 //! The attester: a follower that signs the roots of settled batches for the bridge.
 //!
-//! The attester trusts neither the validators nor the coordinator, which the owner can replace. It
+//! The attester trusts neither the validators nor the coordinator. It
 //! signs only while all rules under "Attesters" in `docs/spec/bridge.md` hold. The chain itself
 //! validates forced transactions as it imports blocks, and reports a violation to this service.
 
@@ -30,7 +30,7 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// requests cannot make it repeat work.
 const SIGNED_BATCHES: u64 = 256;
 /// Seconds that a message of the bridge may take to arrive. The standard coordinator enforces a much
-/// shorter deadline, but a replacement could drop the message and keep its deposit locked.
+/// shorter deadline, but a faulty one could drop the message and keep its deposit locked.
 const MAX_ARRIVAL_TIME: u64 = 7 * 86_400;
 
 type Outcome<T> = Result<T, Unattested>;

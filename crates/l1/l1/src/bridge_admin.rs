@@ -2,14 +2,11 @@
 
 use alloy::{
     eips::BlockId,
-    primitives::{Address, B256, b256},
+    primitives::{Address, B256},
 };
-use ande_contracts::AndeAdmin::openProposalCall;
+use ande_contracts::{ADMIN_SLOT, AndeAdmin::openProposalCall};
 
 use crate::{L1Client, L1Error};
-
-/// The storage slot in which an ERC-1967 proxy keeps its admin.
-const ADMIN_SLOT: B256 = b256!("b53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103");
 
 /// The owner's open proposal. Times are in Unix seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,5 @@
 //! The coordinators that a chain has had. Each continues batches and queue of the one before, whose events
-//! stay where they are.
+//! stay where they are. Only the contracts of earlier releases can replace their coordinator.
 
 use alloy::{eips::BlockId, primitives::Address, rpc::types::Filter, sol_types::SolEvent as _};
 use ande_contracts::AndeConsensus::{CoordinatorSet, coordinatorCall};

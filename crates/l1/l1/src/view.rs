@@ -114,7 +114,7 @@ impl L1View {
     pub fn open_bridge(&self) -> Option<&BridgeView> {
         let bridge = self.bridge.as_ref().filter(|it| !it.is_closed() && it.error.is_none())?;
         let is_stopped = bridge.struck_at.is_some() || self.latest_time < bridge.paused_until;
-        (!is_stopped && bridge.follows(self.coordinators.present())).then_some(bridge)
+        (!is_stopped).then_some(bridge)
     }
 
     /// Returns why the end of the bridge makes nodes reject transactions, if it does.

@@ -42,8 +42,6 @@ pub struct BridgeView {
     pub moved: bool,
     /// `None` for a bridge without a verifier. Such a bridge cannot end either.
     pub guard: Option<BridgeGuard>,
-    /// The coordinator whose batches and queue a bridge with an admin uses. Only a proposal changes it.
-    pub coordinator: Option<Address>,
     /// Address of `AndeAdmin`, if the bridge has one.
     pub admin: Option<Address>,
     /// The admin's open proposal.
@@ -115,15 +113,10 @@ impl BridgeView {
             records.extend(page);
         }
         let moved = !has_admin && client.call(address, &LimitedBridge::hasMovedCall {}, at).await?;
-        let coordinator = match has_admin {
-            true => Some(client.call(address, &AndeBridge::coordinatorCall {}, at).await?),
-            false => None,
-        };
         if let Some(known) = &self.guard {
             self.guard = Some(known.read(client, address, self.capabilities, at).await?);
         }
         (self.delay, self.records, self.moved) = (state.delay, records, moved);
-        self.coordinator = coordinator;
         if has_admin {
             self.struck_at = (state.strikeTime != 0).then_some(state.strikeTime);
         } else {
@@ -190,12 +183,6 @@ impl BridgeView {
     #[must_use]
     pub fn is_closed(&self) -> bool {
         self.moved || self.guard.as_ref().is_some_and(|guard| guard.ended)
-    }
-
-    /// Whether the bridge knows the batches of this coordinator.
-    #[must_use]
-    pub fn follows(&self, coordinator: Address) -> bool {
-        self.coordinator.is_none_or(|own| own == coordinator)
     }
 
     /// The verifier's address and members, if it is an attester committee.

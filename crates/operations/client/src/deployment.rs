@@ -10,7 +10,7 @@ use ande_primitives::{Domain, ValidatorKey};
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
-use crate::{provider::provider, send::refused};
+use crate::{proposal::admin_of, provider::provider, send::refused};
 
 /// A connection to the consensus contract.
 #[derive(Debug)]
@@ -50,8 +50,12 @@ pub async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Resul
     let code = provider.get_code_at(address).await?;
     ensure!(!code.is_empty(), "there is no contract at {address} on the chain at {url}");
     let consensus = AndeConsensus::new(address, provider);
-    let version = consensus.version().call().await;
-    version.wrap_err_with(|| format!("the contract at {address} is not AndeConsensus"))?;
+    // A proposal must be able to replace a proxy's broken implementation.
+    if let Err(error) = consensus.version().call().await
+        && admin_of(consensus.provider(), address).await?.is_zero()
+    {
+        return Err(error).wrap_err(format!("the contract at {address} is not AndeConsensus"));
+    }
     Ok(Deployment { url, consensus })
 }
 

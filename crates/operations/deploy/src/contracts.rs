@@ -1,39 +1,6 @@
-//! The creation code and the interfaces of the contracts of the production profile that have no
-//! bindings.
+//! The interfaces of the production profile's contracts that have no bindings.
 
-use alloy::{primitives::Bytes, sol};
-use eyre::{Context as _, Result};
-
-/// A contract's name and its creation code in hex, as `cargo xtask gen` writes it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Code {
-    pub(crate) name: &'static str,
-    hex: &'static str,
-}
-
-macro_rules! code {
-    ($name:literal) => {
-        Code {
-            name: $name,
-            hex: include_str!(concat!("../../../base/contracts/code/", $name, ".hex")),
-        }
-    };
-}
-
-pub(crate) const TIMELOCK: Code = code!("AndeTimelock");
-pub(crate) const STAKE_TOKEN: Code = code!("AndeStakeToken");
-pub(crate) const CONSENSUS: Code = code!("AndeConsensusMainnet");
-pub(crate) const EXTENSION: Code = code!("ConsensusExtension");
-pub(crate) const DUTIES: Code = code!("ConsensusDuties");
-
-impl Code {
-    pub(crate) fn bytes(self) -> Result<Bytes> {
-        self.hex
-            .trim_end()
-            .parse()
-            .wrap_err_with(|| format!("the code of {} is corrupt", self.name))
-    }
-}
+use alloy::sol;
 
 sol! {
     #[sol(rpc)]

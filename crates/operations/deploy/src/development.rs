@@ -98,7 +98,7 @@ pub async fn deploy(
     let bind = AndeConsensus::setCoordinatorCall::new((at.coordinator,)).abi_encode();
     steps.extend([
         Step::call("set the parameters and the genesis hash", at.consensus, configure),
-        plan.coordinator(at.coordinator, at.consensus),
+        step::code(at.coordinator, plan.coordinator(at.consensus)),
         Step::call("bind the coordinator", at.consensus, bind),
     ]);
     if bridge.is_some() && !l1.has_code(at.bridge).await? {
@@ -116,7 +116,7 @@ async fn deploy_implementations(l1: &L1) -> Result<()> {
     let funds = (key.address(), wei(CODE_ETHER));
     let funded = l1.provider.raw_request::<_, Value>("anvil_setBalance".into(), funds).await;
     funded.wrap_err("the development bridge needs anvil as its L1")?;
-    implementations::deploy_missing(l1, &key, &Part::ALL).await
+    implementations::deploy_missing(l1, &key, &Part::BRIDGE).await
 }
 
 fn bridge_steps(bridge: Bridge, at: &Addresses, guardian: Address) -> Vec<Step> {

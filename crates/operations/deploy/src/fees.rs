@@ -3,8 +3,9 @@
 use std::{fmt, str::FromStr};
 
 use alloy::primitives::{Address, utils::parse_units};
+use ande_contracts::rollup::fund_accounts;
 use ande_execution::EvmGenesis;
-use ande_primitives::fees::{AndeFees, FEE_RULES_VERSION, FUND};
+use ande_primitives::fees::{FEE_RULES_VERSION, FUND};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -113,8 +114,9 @@ fn add_fund(genesis: &mut Value) -> Result<()> {
         "the genesis has an account at {FUND}, the fee fund's address; remove it, and sponsor the \
          fund with a deposit instead"
     );
-    let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": AndeFees::DEPLOYED_BYTECODE });
-    alloc.insert(FUND.to_string(), fund);
+    for (address, account) in fund_accounts() {
+        alloc.insert(address.to_string(), serde_json::to_value(account)?);
+    }
     Ok(())
 }
 

@@ -1,7 +1,7 @@
 //! Adds the rollup's end of the bridge to the genesis of a new chain.
 
 use alloy::primitives::Bytes;
-use ande_contracts::{AndeGate, CREATE2_FACTORY, CREATE2_FACTORY_CODE};
+use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, rollup::gate_accounts};
 use ande_execution::BridgeLink;
 use eyre::{ContextCompat as _, Result};
 use serde_json::{Map, Value, json};
@@ -38,7 +38,11 @@ pub fn with_gate(genesis: &str, link: BridgeLink) -> Result<String> {
         "the genesis already has a gate contract; use the file without it"
     );
     let alloc = genesis["alloc"].as_object_mut().wrap_err("the genesis has no `alloc`")?;
-    for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+    for (address, account) in link.accounts(gate_accounts()) {
+        eyre::ensure!(
+            alloc.keys().all(|key| key.parse() != Ok(address)),
+            "the genesis has an account at {address}, which the bridge needs; remove it"
+        );
         alloc.insert(address.to_string(), serde_json::to_value(account)?);
     }
     add_deployer(alloc)?;

@@ -1,32 +1,28 @@
-//! The code behind the bridge's proxies. An implementation has no constructor arguments, so all
-//! chains on an L1 share one copy of each release.
+//! The code behind a chain's proxies.
 
 use alloy::{
-    primitives::{Address, U256, keccak256},
-    providers::Provider as _,
+    primitives::{Address, B256},
+    providers::{DynProvider, Provider as _},
     signers::local::PrivateKeySigner,
 };
-use ande_client::{proposal::Part, provider::unless_failed};
+use ande_client::{
+    proposal::{Code, Part},
+    provider::unless_failed,
+};
+use ande_contracts::{ADMIN_SLOT, AndeConsensus, IMPLEMENTATION_SLOT};
 use eyre::Result;
 
 use crate::{contracts::UpgradeableBeacon, deployer::Deployer, l1::L1, step::Step};
 
-/// Returns the step that deploys this release's implementation of a part.
-pub(crate) fn step(part: Part) -> Step {
-    let name = match part {
-        Part::Bridge => "AndeBridge",
-        Part::Attesters => "AndeAttesters",
-        Part::Exit => "AndeExit",
-        Part::TokenBridge => "AndeTokenBridge",
-    };
-    let mut step = Step::create_shared(name, &part.creation_code(), Vec::new());
-    step.contracts[0].label = format!("{name} (implementation)");
-    Step { title: format!("deploy {}", step.contracts[0].label), ..step }
-}
-
-/// Returns the address of this release's implementation of a part, which is the same on every L1.
-pub(crate) fn address(part: Part) -> Address {
-    step(part).contracts[0].address
+/// Returns the steps that deploy this release's code of a part on L1, at its release address.
+pub(crate) fn steps(part: Part) -> impl Iterator<Item = Step> {
+    let shared = |code: Code| Step::create_shared(code.name, code.bytecode, code.arguments);
+    let extension = (part == Part::Consensus).then(|| shared(Code::extension()));
+    let mut step = shared(part.code());
+    if Part::BRIDGE.contains(&part) {
+        step = step.labelled(&format!("{} (implementation)", part.code().name));
+    }
+    extension.into_iter().chain([step])
 }
 
 /// Deploys the implementations of these parts, except those that L1 has.
@@ -36,13 +32,13 @@ pub(crate) async fn deploy_missing(
     parts: &[Part],
 ) -> Result<()> {
     l1.require_deterministic_deployer().await?;
-    let mut steps = Vec::new();
-    for &part in parts {
-        if !l1.has_code(address(part)).await? {
-            steps.push(step(part));
+    let mut missing = Vec::new();
+    for step in parts.iter().copied().flat_map(steps).collect::<Vec<_>>() {
+        if !l1.has_code(step.contracts[0].address).await? {
+            missing.push(step);
         }
     }
-    Deployer::new(l1, payer).append(&steps).await
+    Deployer::new(l1, payer).append(&missing).await
 }
 
 /// What the proxy or the beacon of a part stores. Both addresses are zero if it is not deployed.
@@ -54,23 +50,22 @@ pub(crate) struct Link {
 }
 
 impl Link {
-    /// Reads the proxy or beacon at `at` without running the implementation, which may be broken.
-    pub(crate) async fn read(l1: &L1, part: Part, at: Address) -> Result<Self> {
-        if part == Part::TokenBridge {
-            let beacon = UpgradeableBeacon::new(at, &l1.provider);
+    /// Reads the proxy or beacon at `at`, whose implementation may be broken.
+    pub(crate) async fn read(chain: &DynProvider, part: Part, at: Address) -> Result<Self> {
+        if part.has_beacon() {
+            let beacon = UpgradeableBeacon::new(at, chain);
             let implementation = unless_failed(beacon.implementation().call().await)?;
             let admin = unless_failed(beacon.owner().call().await)?.unwrap_or_default();
             return Ok(Self { implementation: implementation.unwrap_or_default(), admin });
         }
-        Ok(Self {
-            implementation: erc1967(l1, at, "eip1967.proxy.implementation").await?,
-            admin: erc1967(l1, at, "eip1967.proxy.admin").await?,
-        })
+        let stored = async |slot: B256| -> Result<Address> {
+            Ok(Address::from_word(chain.get_storage_at(at, slot.into()).await?.into()))
+        };
+        let implementation = match part {
+            Part::Duties => unless_failed(AndeConsensus::new(at, chain).duties().call().await)?
+                .unwrap_or_default(),
+            _ => stored(IMPLEMENTATION_SLOT).await?,
+        };
+        Ok(Self { implementation, admin: stored(ADMIN_SLOT).await? })
     }
-}
-
-/// Reads the address in the storage slot that ERC-1967 derives from `name`.
-async fn erc1967(l1: &L1, proxy: Address, name: &str) -> Result<Address> {
-    let slot = U256::from_be_bytes(keccak256(name).0) - U256::ONE;
-    Ok(Address::from_word(l1.provider.get_storage_at(proxy, slot).await?.into()))
 }

@@ -9,7 +9,7 @@
 //! - [`development`] deploys the test contracts of devnets, and rejects any L1 that is not local.
 //!
 //! [`genesis`], [`gate`] and [`fees`] build a genesis, [`nodes`] writes the nodes' files, and
-//! [`upgrade`] moves a bridge to this release's code.
+//! [`upgrade`] moves a chain's contracts to this release's code.
 
 mod contracts;
 mod deployer;

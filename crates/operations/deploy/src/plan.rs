@@ -1,14 +1,10 @@
 //! The parameters and the result of a deployment that has no `network.toml`.
 
-use alloy::{
-    primitives::{Address, B256},
-    sol_types::SolValue as _,
-};
+use alloy::primitives::{Address, B256};
+use ande_client::proposal::Part;
 use ande_config::Mode;
-use ande_contracts::{AndeConsensus, RunningChainCoordinator};
+use ande_contracts::AndeConsensus;
 use ande_primitives::QuorumFraction;
-
-use crate::step::{self, Step};
 
 /// Parameters of a deployment.
 #[derive(Clone, Debug)]
@@ -54,13 +50,10 @@ impl DeployPlan {
         config
     }
 
-    /// Returns the step that deploys the coordinator at `at`.
-    pub(crate) fn coordinator(&self, at: Address, consensus: Address) -> Step {
-        if self.first_height <= 1 {
-            return step::coordinator(at, consensus);
-        }
-        let arguments = (consensus, self.first_height, self.first_era).abi_encode_params();
-        Step::create("RunningChainCoordinator", at, &RunningChainCoordinator::BYTECODE, arguments)
+    /// Returns the chain's coordinator.
+    pub(crate) fn coordinator(&self, consensus: Address) -> Part {
+        let start = (self.first_height > 1).then_some((self.first_height, self.first_era));
+        Part::Coordinator { consensus, start }
     }
 }
 

@@ -106,12 +106,13 @@ impl Profile {
 #[cfg(test)]
 mod tests {
     use alloy::{primitives::B256, providers::Provider as _};
-    use ande_client::amount::wei;
+    use ande_client::{amount::wei, proposal::Administered};
     use ande_config::Mode;
     use ande_contracts::AndeConsensus;
     use ande_l1::test_support::Anvil;
 
     use super::*;
+    use crate::upgrade::Upgrade;
 
     #[test]
     fn an_idle_chain_must_post_before_the_halt_timeout() {
@@ -161,6 +162,16 @@ mod tests {
             assert_eq!(l1.get_transaction_count(owner.address()).await.unwrap(), sent);
 
             let (consensus, coordinator) = profile.addresses(owner.address());
+            let administered = Administered::find(&l1, consensus, None).await.unwrap();
+            assert_eq!(administered.is_some(), profile == Profile::Production);
+            if let Some(contracts) = administered {
+                assert_eq!(
+                    contracts.parts.last(),
+                    Some(&(plan.coordinator(consensus), coordinator))
+                );
+                let upgrade = Upgrade::find(&url, None, &contracts).await.unwrap();
+                assert!(upgrade.replacements.is_empty(), "{:?}", upgrade.replacements);
+            }
             let consensus = AndeConsensus::new(consensus, &l1);
             assert_eq!(consensus.coordinator().call().await.unwrap(), coordinator);
             let config = consensus.config().call().await.unwrap();

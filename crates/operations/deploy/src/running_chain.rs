@@ -14,8 +14,8 @@ use crate::{
     deployer::Deployer,
     l1::L1,
     network::{
+        core_contracts::Core,
         spec::{DAY, Token},
-        steps::{configure_and_bind, end_set_up, token_timelock_consensus},
     },
     plan::{Contracts, DeployPlan},
     step::Step,
@@ -30,7 +30,12 @@ const SUPPLY: u64 = 1_000_000_000;
 
 /// Returns the addresses of the consensus contract and the coordinator that `owner` deploys.
 pub(crate) fn addresses(owner: Address) -> (Address, Address) {
-    (owner.create(3), owner.create(6))
+    let core = core(owner, None);
+    (core.consensus, core.coordinator)
+}
+
+fn core(owner: Address, stake_token: Option<Address>) -> Core {
+    Core::new(owner, 1, stake_token.unwrap_or(owner.create(0)), None)
 }
 
 /// Deploys the contracts with the first transactions of `owner`, which becomes the timelock's
@@ -45,7 +50,8 @@ pub(crate) async fn deploy(
     let (l1, account) = (L1::connect(l1_rpc).await?, owner.address());
     l1.require_deterministic_deployer().await?;
     let mut deployer = Deployer::new(&l1, owner);
-    let (timelock, (consensus, coordinator)) = (account.create(1), addresses(account));
+    let core = core(account, stake_token);
+    let consensus = core.consensus;
     let (token, mut steps) = match stake_token {
         Some(token) => {
             let decimals = AndeToken::new(token, &l1.provider).decimals().call().await;
@@ -61,20 +67,18 @@ pub(crate) async fn deploy(
             (Token::New { name, symbol, grants: vec![(account, wei(SUPPLY))] }, Vec::new())
         }
     };
-    let token_address = stake_token.unwrap_or(account.create(0));
     let roles = (TIMELOCK_DELAY, vec![account], vec![Address::ZERO]);
-    steps.extend(token_timelock_consensus(&token, roles, [token_address, timelock, consensus])?);
+    steps.extend(core.up_to_consensus(&token, roles));
     deployer.resume(&steps).await?;
 
     let contract = AndeConsensus::new(consensus, &l1.provider);
     ensure!(
-        contract.stakeToken().call().await? == token_address,
+        contract.stakeToken().call().await? == core.token,
         "an earlier run deployed {consensus} with another stake token; choose an unused owner key"
     );
     let config = plan.config(contract.config().call().await?);
-    let coordinator = plan.coordinator(coordinator, consensus);
-    steps.extend(configure_and_bind((timelock, consensus), &config, coordinator)?);
-    steps.push(end_set_up((timelock, consensus), account, members));
+    steps.extend(core.configure_and_bind(&config, plan.coordinator(consensus)));
+    steps.extend([core.admin_without_bridge(), core.end_set_up(account, members)]);
     deployer.resume(&steps).await
 }
 

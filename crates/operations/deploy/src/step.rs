@@ -7,12 +7,10 @@ use alloy::{
 use ande_client::proposal::Part;
 use ande_contracts::{
     AndeBridgeProxy::{self, BridgeCode, BridgeTerms, Committee},
-    AndeRewards, AndeSequencerCoordinator,
+    AndeRewards,
     AndeSponsor::{self, SponsorTerms},
     AndeSurplus, AndeTokenFactory, CREATE2_FACTORY,
 };
-
-use crate::implementations;
 
 /// A contract with the arguments of its constructor.
 #[derive(Clone, Debug)]
@@ -81,6 +79,12 @@ impl Step {
         Self { to: Some(CREATE2_FACTORY), input, ..step }
     }
 
+    /// Gives the step's contract a name for people.
+    pub(crate) fn labelled(mut self, label: &str) -> Self {
+        label.clone_into(&mut self.contracts[0].label);
+        Self { title: format!("deploy {label}"), ..self }
+    }
+
     /// Names the first contract that the step's constructor creates.
     pub(crate) fn with_inner(mut self, name: &'static str, arguments: Vec<u8>) -> Self {
         let address = self.contracts[0].address.create(1);
@@ -89,23 +93,23 @@ impl Step {
     }
 }
 
-pub(crate) fn coordinator(at: Address, consensus: Address) -> Step {
-    let code = &AndeSequencerCoordinator::BYTECODE;
-    Step::create("AndeSequencerCoordinator", at, code, consensus.abi_encode())
+/// Deploys a part's code at an address that follows from the deployer's nonce.
+pub(crate) fn code(at: Address, part: Part) -> Step {
+    let code = part.code();
+    Step::create(code.name, at, code.bytecode, code.arguments)
 }
 
-/// L1 must have the [`implementations`] before this step and the next.
+/// L1 must have the implementations of [`Part::BRIDGE`] before this step and the next.
 pub(crate) fn bridge(at: Address, terms: BridgeTerms, committee: Committee) -> Step {
     let [bridge, attesters, exit] =
-        [Part::Bridge, Part::Attesters, Part::Exit].map(implementations::address);
+        [Part::Bridge, Part::Attesters, Part::Exit].map(Part::release_address);
     let arguments = (BridgeCode { bridge, attesters, exit }, terms, committee).abi_encode_params();
-    let mut step = Step::create("AndeBridgeProxy", at, &AndeBridgeProxy::BYTECODE, arguments);
-    "AndeBridge (proxy)".clone_into(&mut step.contracts[0].label);
-    step
+    Step::create("AndeBridgeProxy", at, &AndeBridgeProxy::BYTECODE, arguments)
+        .labelled("AndeBridge (proxy)")
 }
 
 pub(crate) fn token_factory(at: Address, bridge: Address) -> Step {
-    let arguments = (bridge, implementations::address(Part::TokenBridge)).abi_encode_params();
+    let arguments = (bridge, Part::TokenBridge.release_address()).abi_encode_params();
     Step::create("AndeTokenFactory", at, &AndeTokenFactory::BYTECODE, arguments)
 }
 

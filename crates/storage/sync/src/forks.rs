@@ -285,7 +285,6 @@ pub(crate) mod tests {
 
     use alloy_primitives::Address;
     use ande_config::usable;
-    use ande_contracts::AndeGate;
     use ande_execution::BridgeLink;
     use ande_membership::test_support::{chain, identity};
     use serde_json::{Value, json};
@@ -348,7 +347,7 @@ pub(crate) mod tests {
         let genesis = |second: Option<Value>| {
             let mut genesis: Value = serde_json::from_str(GENESIS).unwrap();
             let link = BridgeLink { l1_chain_id: 1, bridge: Address::repeat_byte(0xb0) };
-            for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+            for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
                 genesis["alloc"][address.to_string()] = json!(account);
             }
             let first = json!({ "time": 0, "surplusTo": link.bridge });

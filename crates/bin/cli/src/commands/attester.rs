@@ -10,7 +10,7 @@ use clap::Subcommand;
 use eyre::Result;
 
 use crate::{
-    commands::parties::{Account, open_bridge, show_steps},
+    commands::parties::{Account, open_admin, show_steps},
     deployment::ChainArgs,
     output::Output,
 };
@@ -51,13 +51,14 @@ pub(crate) enum AttesterCommand {
 
 impl AttesterCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let (deployment, bridge) = open_bridge(chain).await?;
+        let (deployment, contracts) = open_admin(chain).await?;
         let change = match self {
             Self::Rotate { new, url, account } => {
-                rotate(&deployment.url, &bridge, account.sender()?, new, url).await?
+                rotate(&deployment.url, contracts.bridge()?, account.sender()?, new, url).await?
             }
             Self::Replace { seat, member, account } => {
-                replace(&deployment.url, &bridge, account.sender()?, seat, member).await?
+                replace(&deployment.url, contracts.bridge()?, account.sender()?, seat, member)
+                    .await?
             }
         };
         show_steps(&change, &change.steps, &summary(&change), output)

@@ -1,15 +1,15 @@
 //! What the commands of the owner, the validators and the attesters share: the sending account, the
-//! chain's bridge, and the output of a command that sends.
+//! chain's admin, and the output of a command that sends.
 
 use alloy::primitives::Address;
 use ande_client::{
     deployment::Deployment,
-    proposal::BridgeContracts,
+    proposal::Administered,
     sender::{Sender, Step},
     text::note,
 };
 use clap::Args;
-use eyre::{ContextCompat as _, Result};
+use eyre::Result;
 use serde::Serialize;
 
 use crate::{
@@ -35,30 +35,23 @@ impl Account {
     }
 }
 
-/// Connects to the consensus contract, and to the bridge that the chain's genesis names.
+/// Connects to the consensus contract, and to the chain's admin.
 ///
 /// # Errors
-/// The flags name no genesis, the chain has no bridge, or its bridge has no admin.
-pub(crate) async fn open_bridge(chain: &ChainArgs) -> Result<(Deployment, BridgeContracts)> {
-    let address = bridge_address(chain)?;
-    let address =
-        address.wrap_err("no bridge: pass --network or --config of a chain that has one")?;
-    let deployment = chain.open().await?;
-    let bridge = BridgeContracts::open(deployment.consensus.provider(), address).await?;
-    Ok((deployment, bridge))
+/// Neither the consensus contract nor the bridge that the chain's genesis names has an admin.
+pub(crate) async fn open_admin(chain: &ChainArgs) -> Result<(Deployment, Administered)> {
+    let (bridge, deployment) = (bridge_address(chain)?, chain.open().await?);
+    let consensus = &deployment.consensus;
+    let contracts = Administered::open(consensus.provider(), *consensus.address(), bridge).await?;
+    Ok((deployment, contracts))
 }
 
-/// Returns the bridge, for a command that only decodes calls with it and also works without it.
-pub(super) async fn find_bridge(
-    chain: &ChainArgs,
-    deployment: &Deployment,
-) -> Option<BridgeContracts> {
-    let find = async || match bridge_address(chain)? {
-        Some(address) => BridgeContracts::find(deployment.consensus.provider(), address).await,
-        None => Ok(None),
-    };
+/// Returns the admin, for a command that only decodes calls with it and also works without it.
+pub(super) async fn find_admin(chain: &ChainArgs, deployment: &Deployment) -> Option<Administered> {
+    let (l1, consensus) = (deployment.consensus.provider(), *deployment.consensus.address());
+    let find = async || Administered::find(l1, consensus, bridge_address(chain)?).await;
     find().await.unwrap_or_else(|error| {
-        note(&format!("calls to the bridge are shown as calldata: {error:#}"));
+        note(&format!("calls to the admin and the bridge are shown as calldata: {error:#}"));
         None
     })
 }

@@ -84,9 +84,9 @@ fn a_genesis_with_a_bridge_gets_fees_and_keeps_its_gas_limit() {
     };
     let (made, notes) = make(|_| (), &["--surplus-to", &address]);
     assert_eq!(made["config"]["fees"], json!([{ "time": 0, "version": 2, "surplusTo": address }]));
-    let code = &ande_primitives::fees::AndeFees::DEPLOYED_BYTECODE;
-    let fund = json!({ "balance": "0x0", "nonce": "0x1", "code": code });
-    assert_eq!(made["alloc"][ande_primitives::fees::FUND.to_string()], fund);
+    for (address, account) in ande_contracts::rollup::fund_accounts() {
+        assert_eq!(made["alloc"][address.to_string()], json!(account));
+    }
     assert_eq!(made["baseFeePerGas"], "0xf4240");
     assert_eq!(made["gasLimit"], plain["gasLimit"]);
     assert!(notes.contains("set gasLimit to at most 100000000"), "{notes}");

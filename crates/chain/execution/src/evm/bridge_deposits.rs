@@ -16,6 +16,7 @@ use alloy_genesis::GenesisAccount;
 use alloy_primitives::{Address, B256, Bytes, U256, address, keccak256};
 use alloy_rpc_types_eth::TransactionRequest;
 use alloy_sol_types::SolCall;
+pub use ande_primitives::GATE;
 use k256::ecdsa::SigningKey;
 use revm::DatabaseRef;
 
@@ -28,8 +29,6 @@ use super::{
 };
 use crate::{ExecutionError, state::BlockChanges};
 
-/// The address of `AndeGate` in the genesis of a chain with a bridge.
-pub const GATE: Address = address!("0x000000000000000000000000000000000000a4de");
 /// The bridge system account, which sends all deposit transactions. Its private key is public, so
 /// block validation rejects any other use of the account.
 pub const COURIER: Address = address!("0xC1C04F8fa6ce8AebAD98ec1091Df5548997b168A");
@@ -54,15 +53,19 @@ pub struct BridgeLink {
 }
 
 impl BridgeLink {
-    /// Returns the genesis accounts of the gate and of the bridge system account. `code` is the
-    /// code of `AndeGate`.
+    /// Completes the genesis accounts of the rollup's `contracts`, among which is the gate, with the
+    /// link, the reserve and the bridge system account.
     #[must_use]
-    pub fn accounts(self, code: Bytes) -> [(Address, GenesisAccount); 2] {
+    pub fn accounts(
+        self,
+        mut contracts: BTreeMap<Address, GenesisAccount>,
+    ) -> BTreeMap<Address, GenesisAccount> {
         let slot = [&self.l1_chain_id.to_be_bytes(), self.bridge.as_slice()].concat();
-        let storage = BTreeMap::from([(B256::ZERO, B256::left_padding_from(&slot))]);
-        let system_account = GenesisAccount::default().with_balance(U256::from(RESERVE));
-        let gate = system_account.clone().with_nonce(Some(1)).with_code(Some(code));
-        [(GATE, gate.with_storage(Some(storage))), (COURIER, system_account)]
+        let gate = contracts.entry(GATE).or_default();
+        gate.balance = U256::from(RESERVE);
+        gate.storage.get_or_insert_default().insert(B256::ZERO, B256::left_padding_from(&slot));
+        contracts.insert(COURIER, GenesisAccount::default().with_balance(U256::from(RESERVE)));
+        contracts
     }
 
     /// Reads the link from a genesis that has both accounts. Fails if the bridge system account is

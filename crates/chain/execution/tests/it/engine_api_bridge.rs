@@ -23,7 +23,7 @@ const BLOCKS: u64 = 6;
 fn genesis() -> String {
     let mut genesis: Value = serde_json::from_str(&genesis_with_forks(&[("prague", 6)])).unwrap();
     let link = BridgeLink { l1_chain_id: 1, bridge: COUNTER };
-    for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+    for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
         genesis["alloc"][address.to_string()] = json!(account);
     }
     genesis.to_string()

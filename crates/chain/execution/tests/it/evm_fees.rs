@@ -27,7 +27,7 @@ pub fn genesis(config: &Value) -> Value {
     let forks = genesis_with_forks(&[("prague", 0), ("osaka", 0)]);
     let mut genesis: Value = serde_json::from_str(&forks).unwrap();
     let link = BridgeLink { l1_chain_id: 1, bridge: COUNTER };
-    for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+    for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
         genesis["alloc"][address.to_string()] = json!(account);
     }
     genesis["alloc"][FUND.to_string()] =

@@ -8,7 +8,6 @@ use alloy::{
     signers::SignerSync as _,
 };
 use alloy_primitives::{Address, Bytes, U256, aliases::U96};
-use ande_contracts::AndeGate;
 use ande_execution::{BridgeLink, FeeReport};
 use ande_primitives::{
     Height, Skip,
@@ -37,7 +36,7 @@ async fn start(fees: Value, has_fund: bool) -> Node {
     let config = &mut file["config"];
     (config["pragueTime"], config["osakaTime"], config["fees"]) = (json!(0), json!(0), fees);
     let link = BridgeLink { l1_chain_id: L1, bridge: Address::repeat_byte(0xb0) };
-    for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+    for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
         file["alloc"][address.to_string()] = json!(account);
     }
     if has_fund {

@@ -16,7 +16,6 @@ use alloy::{
 };
 use alloy_primitives::{Address, B256, Bytes, Signature, TxKind, U256, keccak256};
 use ande_consensus_api::{Application as _, BatchRoom, Candidate, StartHeight, SubmitError, Turn};
-use ande_contracts::AndeGate;
 use ande_execution::{
     BridgeLink, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader, Executor, NoneExecutor,
     NoneGenesis, state::StateOptions,
@@ -192,8 +191,9 @@ fn evm_genesis_at(more: &str, base_fee: u128) -> EvmGenesis {
 
 fn gate() -> String {
     let link = BridgeLink { l1_chain_id: 1, bridge: BRIDGE };
-    let accounts = link.accounts(AndeGate::DEPLOYED_BYTECODE.clone());
-    accounts.map(|(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it))).concat()
+    let accounts = link.accounts(ande_contracts::rollup::gate_accounts());
+    let entry = |(address, it)| format!(r#""{address}": {},"#, serde_json::json!(it));
+    accounts.into_iter().map(entry).collect::<Vec<_>>().concat()
 }
 
 pub struct Node {

@@ -13,7 +13,7 @@ impl L1Bridge {
     pub async fn check_end(&self, ending: &Ending) -> Result<u64> {
         let state = self.ask(&AndeBridge::stateCall {}).await?;
         let coordinator = self.read(state.consensus, &AndeConsensus::coordinatorCall {}).await?;
-        // The owner can replace the coordinator, which must not be able to prevent the end.
+        // A broken coordinator must not be able to prevent the end.
         let tip = self.read(coordinator, &AndeSequencerCoordinator::tipCall {}).await;
         let posted_block = tip.map_or(ending.height, |tip| tip.endHeight);
         if !ending.has_ended {

@@ -1,4 +1,4 @@
-//! Substitutes for the functions and events that earlier coordinators lack. The owner can replace
+//! Substitutes for the functions and events that earlier coordinators lack. An upgrade can change
 //! the coordinator, so its capabilities are not cached.
 
 use alloy::{

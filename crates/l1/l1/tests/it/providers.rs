@@ -1,5 +1,9 @@
 //! The reader behind endpoints that answer as providers and ordinary nodes do.
 
+use alloy::{
+    primitives::{B256, U256},
+    providers::Provider as _,
+};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
 use ande_l1::{
     Finality, L1Reader, L1View,
@@ -153,10 +157,12 @@ async fn a_replaced_coordinator_is_found_without_old_logs() {
 
     let next = *AndeSequencerCoordinator::deploy(l1.bank(), l1.consensus).await.unwrap().address();
     let consensus = AndeConsensus::new(l1.consensus, l1.bank());
-    consensus.proposeCoordinator(next).send().await.unwrap().get_receipt().await.unwrap();
-    l1.rpc("evm_increaseTime", [36 * 24 * 3_600]).await;
-    l1.mine(1).await;
-    consensus.acceptCoordinator().send().await.unwrap().get_receipt().await.unwrap();
+    // Only the contracts of earlier releases replace a coordinator. Without one in its storage, this
+    // contract accepts the next, and emits the same event.
+    let slot = U256::from(2);
+    let others = l1.bank().get_storage_at(l1.consensus, slot).await.unwrap() >> 160 << 160;
+    l1.rpc("anvil_setStorageAt", (l1.consensus, slot, B256::from(others))).await;
+    consensus.setCoordinator(next).send().await.unwrap().get_receipt().await.unwrap();
     l1.mine(DEPTH).await;
     running.until("the successor is seen", |view| view.coordinators.present() == next).await;
     running.stop().await;

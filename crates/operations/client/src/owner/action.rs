@@ -11,7 +11,7 @@ use ande_contracts::{
 use super::parameters::{Parameter, date};
 use crate::{
     amount::format_tokens,
-    proposal::{self, Asset, BridgeContracts},
+    proposal::{self, Administered, Asset, BridgeContracts},
     send::Call,
     text::plain,
 };
@@ -21,13 +21,15 @@ use crate::{
 pub(super) async fn describe(
     call: &Call,
     consensus: Address,
-    bridge: Option<&BridgeContracts>,
+    contracts: Option<&Administered>,
 ) -> String {
     let Call { to, input, value, .. } = call;
-    let known = match bridge {
+    let known = match contracts {
         _ if *to == consensus => describe_consensus_call(input),
         Some(it) if to == it.admin.address() => describe_admin_call(it, input).await,
-        Some(it) if to == it.bridge.address() => describe_bridge_call(it, input).await,
+        Some(Administered { bridge: Some(it), .. }) if to == it.bridge.address() => {
+            describe_bridge_call(it, input).await
+        }
         _ => describe_forks_call(*to, input),
     };
     known.filter(|_| value.is_zero()).unwrap_or_else(|| {
@@ -53,12 +55,12 @@ fn describe_consensus_call(input: &[u8]) -> Option<String> {
     (input == disablePermissionedCall::SELECTOR).then(|| "open registration permanently".into())
 }
 
-async fn describe_admin_call(bridge: &BridgeContracts, input: &[u8]) -> Option<String> {
+async fn describe_admin_call(contracts: &Administered, input: &[u8]) -> Option<String> {
     if let Ok(call) = withdrawCall::abi_decode_validate(input) {
         return Some(format!("withdraw proposal {}", call.id));
     }
     let calls = proposeCall::abi_decode_validate(input).ok()?.calls;
-    let calls = proposal::describe(bridge, &calls).await;
+    let calls = proposal::describe(contracts, &calls).await;
     let calls: Vec<_> = calls.iter().map(ToString::to_string).collect();
     Some(format!("propose: {}", calls.join("; ")))
 }

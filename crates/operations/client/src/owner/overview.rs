@@ -12,7 +12,7 @@ use eyre::Result;
 use serde::Serialize;
 
 use super::{action, operation::State, parameters::PARAMETERS, timelock::Timelock};
-use crate::{deployment::Deployment, events::EventSearch, proposal::BridgeContracts};
+use crate::{deployment::Deployment, events::EventSearch, proposal::Administered};
 
 /// The owner's settings and pending operations.
 #[derive(Debug, Serialize)]
@@ -52,11 +52,11 @@ pub struct Pending {
     pub changes: Vec<String>,
 }
 
-/// Reads the owner's settings and pending operations. Without `bridge`, calls to the bridge and its
-/// admin are shown as calldata.
+/// Reads the owner's settings and pending operations. Without `contracts`, calls to the bridge and
+/// the admin are shown as calldata.
 pub async fn overview(
     deployment: &Deployment,
-    bridge: Option<&BridgeContracts>,
+    contracts: Option<&Administered>,
     search: EventSearch,
 ) -> Result<Overview> {
     let consensus = &deployment.consensus;
@@ -76,7 +76,7 @@ pub async fn overview(
         allowed: config.permissioned.then_some(allowed),
         parameters: parameters.collect(),
         pending: match &timelock {
-            Some(timelock) => pending(timelock, deployment, bridge, search).await?,
+            Some(timelock) => pending(timelock, deployment, contracts, search).await?,
             None => Vec::new(),
         },
     })
@@ -109,7 +109,7 @@ async fn history(
 async fn pending(
     timelock: &Timelock,
     deployment: &Deployment,
-    bridge: Option<&BridgeContracts>,
+    contracts: Option<&Administered>,
     search: EventSearch,
 ) -> Result<Vec<Pending>> {
     let (scheduled, mut pending) = (timelock.scheduled(deployment, search).await?, Vec::new());
@@ -119,7 +119,8 @@ async fn pending(
         {
             let mut changes = Vec::new();
             for call in &operation.calls {
-                changes.push(action::describe(call, *deployment.consensus.address(), bridge).await);
+                changes
+                    .push(action::describe(call, *deployment.consensus.address(), contracts).await);
             }
             pending.push(Pending { state, changes });
         }

@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::{action, operation::State, timelock::Timelock};
 use crate::{
     deployment::Deployment,
-    proposal::BridgeContracts,
+    proposal::{Administered, BridgeContracts},
     send::Call,
     sender::{Sender, Step},
 };
@@ -22,7 +22,7 @@ pub struct Session {
     /// The owner again, if it is a timelock.
     pub(super) timelock: Option<Timelock>,
     pub(crate) sender: Sender,
-    bridge: Option<BridgeContracts>,
+    administered: Option<Administered>,
 }
 
 /// The result of a subcommand that sends transactions.
@@ -48,23 +48,30 @@ impl Session {
         let owner = deployment.consensus.owner().call().await?;
         ensure!(!owner.is_zero(), "the ownership was renounced, so nobody can make this change");
         let timelock = Timelock::at(owner, deployment.consensus.provider()).await?;
-        Ok(Self { deployment, owner, timelock, sender, bridge: None })
+        Ok(Self { deployment, owner, timelock, sender, administered: None })
     }
 
-    /// Adds the chain's bridge, without which the session neither makes nor decodes calls to it.
+    /// Adds the chain's admin, without which the session neither makes nor decodes calls to it and to
+    /// the bridge.
     #[must_use]
-    pub fn with_bridge(self, bridge: BridgeContracts) -> Self {
-        Self { bridge: Some(bridge), ..self }
+    pub fn with_admin(self, contracts: Administered) -> Self {
+        Self { administered: Some(contracts), ..self }
+    }
+
+    /// Returns the admin's contracts, for a command that needs them.
+    pub fn administered(&self) -> Result<&Administered> {
+        self.administered.as_ref().wrap_err("no admin: pass --network or --config")
     }
 
     /// Returns the bridge, for a command that needs one.
     pub fn bridge(&self) -> Result<&BridgeContracts> {
-        self.bridge.as_ref().wrap_err("no bridge: pass --network or --config")
+        self.administered()?.bridge()
     }
 
     /// Describes a call of the owner in words.
     pub(super) async fn describe(&self, call: &Call) -> String {
-        action::describe(call, *self.deployment.consensus.address(), self.bridge.as_ref()).await
+        action::describe(call, *self.deployment.consensus.address(), self.administered.as_ref())
+            .await
     }
 
     /// Returns the timelock, for a command that needs one.
@@ -101,7 +108,7 @@ impl Session {
     /// Returns the number of the open proposal if one of `calls` makes it. A failed read is no error,
     /// because the sent transactions must still be shown.
     async fn proposal_of(&self, calls: &[Call]) -> Option<u64> {
-        let admin = &self.bridge.as_ref()?.admin;
+        let admin = &self.administered.as_ref()?.admin;
         let call = calls.iter().rfind(|call| call.to == *admin.address())?;
         let open = admin.openProposal().call().await.ok()?.proposal;
         (call.input == proposeCall { calls: open.calls }.abi_encode()).then_some(open.id)

@@ -9,14 +9,16 @@ use alloy::{
 use ande_contracts::{
     AndeAdmin,
     AndeAttesters::{Committee, setCommitteeCall},
-    AndeBridge::setCoordinatorCall,
     AndeExit::refundCall,
     AndeTokenBridge, AndeTokenFactory,
 };
 use eyre::Result;
 use serde::Serialize;
 
-use super::{asset::Asset, contracts::BridgeContracts};
+use super::{
+    asset::Asset,
+    contracts::{Administered, BridgeContracts},
+};
 use crate::{provider::unless_failed, text::plain};
 
 /// A call of a proposal, with its meaning.
@@ -42,10 +44,7 @@ impl fmt::Display for DescribedCall {
 
 /// Describes the calls of a proposal. It never fails, because the proposer chooses the contracts that
 /// it reads, and must not be able to prevent a veto.
-pub async fn describe(
-    contracts: &BridgeContracts,
-    calls: &[AndeAdmin::Call],
-) -> Vec<DescribedCall> {
+pub async fn describe(contracts: &Administered, calls: &[AndeAdmin::Call]) -> Vec<DescribedCall> {
     let mut described = Vec::new();
     for call in calls {
         let (target, data) = (call.target, call.data.clone());
@@ -64,7 +63,7 @@ pub async fn describe(
 
 /// Returns the description of a known kind of call, and whether it tells all that the call does.
 async fn describe_known(
-    contracts: &BridgeContracts,
+    contracts: &Administered,
     call: &AndeAdmin::Call,
 ) -> Result<Option<(String, bool)>> {
     if let Some((part, code)) = contracts.as_upgrade(call) {
@@ -74,12 +73,9 @@ async fn describe_known(
         let text = format!("upgrade {name} to the code at {code}, which {verb} that of {release}");
         return Ok(Some((text, is_release)));
     }
+    let Some(contracts) = &contracts.bridge else { return Ok(None) };
     if let Some(set) = decode::<setCommitteeCall>(call, Some(*contracts.attesters.address())) {
         return Ok(describe_committee(&set.members).map(|text| (text, true)));
-    }
-    if let Some(set) = decode::<setCoordinatorCall>(call, Some(*contracts.bridge.address())) {
-        let text = "make the bridge trust a coordinator whose code you must verify yourself";
-        return Ok(Some((format!("{text}: {}", set.next), false)));
     }
     let Some(refund) = decode::<refundCall>(call, contracts.exit) else { return Ok(None) };
     let asset = asset_held_by(contracts, refund.source).await?;

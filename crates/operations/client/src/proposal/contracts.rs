@@ -1,26 +1,27 @@
-//! Finds the bridge's admin and the contracts that it administers.
+//! Finds a chain's admin and the contracts that it administers.
 
 use alloy::{
-    primitives::{Address, B256, Bytes, b256},
+    primitives::{Address, Bytes},
     providers::{DynProvider, Provider as _},
-    rpc::types::{
-        TransactionRequest,
-        state::{AccountOverride, StateOverride},
-    },
     sol_types::SolCall as _,
 };
 use ande_contracts::{
+    ADMIN_SLOT,
     AndeAdmin::{self, AndeAdminInstance},
     AndeAttesters::{self, AndeAttestersInstance},
-    AndeBridge::{self, AndeBridgeInstance},
+    AndeBridge::{self, AndeBridgeInstance, callOnRollupCall},
     AndeBridgeProxy::upgradeToAndCallCall,
-    AndeExit, AndeTokenBridge, AndeTokenFactory,
+    AndeConsensus::{self, setDutiesCall},
+    AndeTokenFactory, RunningChainCoordinator,
+    rollup::TOKEN_BEACON,
 };
 use ande_l1::BridgeCapabilities;
+use ande_primitives::{GATE, fees::FUND};
 use eyre::{ContextCompat as _, Result, ensure};
 
 use self::abi::upgradeToCall;
-use crate::provider::{unless_failed, unless_reverted};
+use super::part::Part;
+use crate::provider::unless_failed;
 
 #[allow(unreachable_pub)]
 mod abi {
@@ -30,16 +31,22 @@ mod abi {
     }
 }
 
-/// The storage slot in which an ERC-1967 proxy keeps its admin.
-const ADMIN_SLOT: B256 = b256!("b53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103");
+/// The contracts of a chain that has an admin.
+#[derive(Clone, Debug)]
+pub struct Administered {
+    /// The contract that holds the proposals.
+    pub admin: AndeAdminInstance<DynProvider>,
+    /// Each part that the admin can upgrade, with its proxy or beacon, in the order of an upgrade.
+    /// A part is missing if the contract that names it is broken.
+    pub parts: Vec<(Part, Address)>,
+    pub(crate) bridge: Option<BridgeContracts>,
+}
 
 /// A bridge that has an admin.
 #[derive(Clone, Debug)]
 pub struct BridgeContracts {
     /// The bridge's proxy.
     pub bridge: AndeBridgeInstance<DynProvider>,
-    /// The contract that holds the proposals.
-    pub admin: AndeAdminInstance<DynProvider>,
     /// The proxy of the attester committee.
     pub attesters: AndeAttestersInstance<DynProvider>,
     /// The proxy of the exit contract, or `None` if the bridge's code is too broken to name it.
@@ -47,46 +54,99 @@ pub struct BridgeContracts {
     /// The token factory, if it is deployed.
     pub token_factory: Option<Address>,
     /// The beacon of the factory's token pairs.
-    pub beacon: Option<Address>,
+    beacon: Option<Address>,
 }
 
-/// A contract whose code a proposal can replace.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Part {
-    /// `AndeBridge`.
-    Bridge,
-    /// `AndeAttesters`.
-    Attesters,
-    /// `AndeExit`.
-    Exit,
-    /// `AndeTokenBridge`, which all token pairs share.
-    TokenBridge,
-}
-
-impl BridgeContracts {
-    /// Finds the contracts of the bridge at `address`.
+impl Administered {
+    /// Finds the admin of `bridge`, or else that of `consensus`.
     ///
     /// # Errors
-    /// L1 cannot be read, or the bridge has no admin.
-    pub async fn open(l1: &DynProvider, address: Address) -> Result<Self> {
-        Self::find(l1, address).await?.wrap_err_with(|| {
-            format!(
+    /// L1 cannot be read, or that contract has no admin.
+    pub async fn open(
+        l1: &DynProvider,
+        consensus: Address,
+        bridge: Option<Address>,
+    ) -> Result<Self> {
+        Self::find(l1, consensus, bridge).await?.wrap_err_with(|| match bridge {
+            Some(address) => format!(
                 "the bridge at {address} has no admin, because an earlier release deployed it; this \
                  command does not work with such a bridge, so follow that release's manual"
-            )
+            ),
+            None => "no bridge is named, and the consensus contract has no admin, because it is of \
+                     a test network or of an earlier release; pass --network or --config of a \
+                     chain with a bridge"
+                .to_owned(),
         })
     }
 
-    /// Like [`Self::open`], but returns `None` for a bridge without an admin. It works even if the
-    /// bridge's code is broken, because a proposal must be able to replace that code.
-    pub async fn find(l1: &DynProvider, address: Address) -> Result<Option<Self>> {
-        let code = l1.get_code_at(address).await?;
-        ensure!(!code.is_empty(), "there is no bridge at {address}; check the L1 endpoint");
-        if !BridgeCapabilities::from_code(&code).has_admin() {
+    /// Like [`Self::open`], but returns `None` without an admin. It works even if a contract's code
+    /// is broken, because a proposal must be able to replace that code.
+    pub async fn find(
+        l1: &DynProvider,
+        consensus: Address,
+        bridge: Option<Address>,
+    ) -> Result<Option<Self>> {
+        if let Some(address) = bridge {
+            let code = l1.get_code_at(address).await?;
+            ensure!(!code.is_empty(), "there is no bridge at {address}; check the L1 endpoint");
+            if !BridgeCapabilities::from_code(&code).has_admin() {
+                return Ok(None);
+            }
+        }
+        let address = admin_of(l1, bridge.unwrap_or(consensus)).await?;
+        if address.is_zero() {
             return Ok(None);
         }
-        let admin = l1.get_storage_at(address, ADMIN_SLOT.into()).await?;
-        let admin = AndeAdmin::new(Address::from_word(admin.into()), l1.clone());
+        let (admin, mut parts) = (AndeAdmin::new(address, l1.clone()), Vec::new());
+        if admin_of(l1, consensus).await? == address {
+            parts.extend([(Part::Consensus, consensus), (Part::Duties, consensus)]);
+            parts.extend(coordinator(l1, consensus).await?);
+        }
+        let bridge = BridgeContracts::find(&admin).await?;
+        parts.extend(bridge.iter().flat_map(BridgeContracts::parts));
+        Ok(Some(Self { admin, parts, bridge }))
+    }
+
+    /// Returns the bridge, for a command that needs one.
+    pub fn bridge(&self) -> Result<&BridgeContracts> {
+        self.bridge.as_ref().wrap_err("this chain has no bridge")
+    }
+
+    /// Returns the call that gives a part the code at `implementation`, if the chain has that part.
+    pub fn upgrade(&self, part: Part, implementation: Address) -> Option<AndeAdmin::Call> {
+        let &(_, mut target) = self.parts.iter().find(|(known, _)| *known == part)?;
+        let mut data = match part {
+            Part::Duties => setDutiesCall { code: implementation }.abi_encode(),
+            _ if part.has_beacon() => upgradeToCall { implementation }.abi_encode(),
+            _ => upgradeToAndCallCall { implementation, data: Bytes::new() }.abi_encode(),
+        };
+        if part.is_on_rollup() {
+            data = callOnRollupCall { to: target, input: data.into() }.abi_encode();
+            target = *self.bridge.as_ref()?.bridge.address();
+        }
+        Some(AndeAdmin::Call { target, data: data.into() })
+    }
+
+    /// Returns the part and its new code, if `call` is one that [`Self::upgrade`] makes.
+    pub(super) fn as_upgrade(&self, call: &AndeAdmin::Call) -> Option<(Part, Address)> {
+        let input = callOnRollupCall::abi_decode(&call.data).map(|it| it.input);
+        let input = input.as_ref().unwrap_or(&call.data);
+        let implementation = Address::from_word(input.get(4..36)?.try_into().ok()?);
+        let is_call = |part: &Part| self.upgrade(*part, implementation).as_ref() == Some(call);
+        Some((self.parts.iter().map(|(part, _)| *part).find(is_call)?, implementation))
+    }
+
+    pub(crate) fn l1(&self) -> &DynProvider {
+        self.admin.provider()
+    }
+}
+
+impl BridgeContracts {
+    async fn find(admin: &AndeAdminInstance<DynProvider>) -> Result<Option<Self>> {
+        let (l1, address) = (admin.provider(), admin.bridge().call().await?);
+        if address.is_zero() {
+            return Ok(None);
+        }
         let attesters = AndeAttesters::new(admin.attesters().call().await?, l1.clone());
         let bridge = AndeBridge::new(address, l1.clone());
         let exit = unless_failed(bridge.exit().call().await)?;
@@ -95,84 +155,44 @@ impl BridgeContracts {
             Some(it) => unless_failed(AndeTokenFactory::new(it, l1).beacon().call().await)?,
             None => None,
         };
-        Ok(Some(Self {
-            bridge,
-            admin,
-            attesters,
-            exit,
-            token_factory: beacon.and(factory),
-            beacon,
-        }))
+        Ok(Some(Self { bridge, attesters, exit, token_factory: beacon.and(factory), beacon }))
     }
 
-    /// Returns the proxy or beacon that names a part's code.
-    pub const fn address_of(&self, part: Part) -> Option<Address> {
-        match part {
-            Part::Bridge => Some(*self.bridge.address()),
-            Part::Attesters => Some(*self.attesters.address()),
-            Part::Exit => self.exit,
-            Part::TokenBridge => self.beacon,
-        }
-    }
-
-    /// Returns the call that gives a part the code at `implementation`, if the bridge has that part.
-    pub fn upgrade(&self, part: Part, implementation: Address) -> Option<AndeAdmin::Call> {
-        let data = match part {
-            Part::TokenBridge => upgradeToCall { implementation }.abi_encode(),
-            _ => upgradeToAndCallCall { implementation, data: Bytes::new() }.abi_encode(),
-        };
-        Some(AndeAdmin::Call { target: self.address_of(part)?, data: data.into() })
-    }
-
-    /// Returns the part and its new code, if `call` is one that [`Self::upgrade`] makes.
-    pub(super) fn as_upgrade(&self, call: &AndeAdmin::Call) -> Option<(Part, Address)> {
-        let implementation = Address::from_word(call.data.get(4..36)?.try_into().ok()?);
-        let is_call = |part: &Part| self.upgrade(*part, implementation).as_ref() == Some(call);
-        Some((Part::ALL.into_iter().find(is_call)?, implementation))
+    fn parts(&self) -> impl Iterator<Item = (Part, Address)> {
+        let parts = [
+            (Part::Bridge, Some(*self.bridge.address())),
+            (Part::Attesters, Some(*self.attesters.address())),
+            (Part::Exit, self.exit),
+            (Part::TokenBridge, self.beacon),
+            (Part::Gate, Some(GATE)),
+            (Part::FeeFund, Some(FUND)),
+            (Part::TokenGate, Some(TOKEN_BEACON)),
+        ];
+        parts.into_iter().filter_map(|(part, address)| Some((part, address?)))
     }
 
     pub(crate) fn l1(&self) -> &DynProvider {
-        self.admin.provider()
+        self.bridge.provider()
     }
 }
 
-impl Part {
-    /// All parts.
-    pub const ALL: [Self; 4] = [Self::Bridge, Self::Attesters, Self::Exit, Self::TokenBridge];
+/// Returns whether a call of a proposal becomes a message to the rollup, which has a fee.
+pub(super) fn is_message(data: &[u8]) -> bool {
+    data.starts_with(&callOnRollupCall::SELECTOR)
+}
 
-    /// Returns the part's name in a sentence.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Bridge => "the bridge",
-            Self::Attesters => "the attester contract",
-            Self::Exit => "the exit contract",
-            Self::TokenBridge => "the token pairs",
-        }
-    }
+/// Reads a proxy's admin without running its implementation. Any other contract has zero.
+pub(crate) async fn admin_of(l1: &DynProvider, proxy: Address) -> Result<Address> {
+    Ok(Address::from_word(l1.get_storage_at(proxy, ADMIN_SLOT.into()).await?.into()))
+}
 
-    /// Returns the creation code of this release. It takes no arguments.
-    pub fn creation_code(self) -> Bytes {
-        match self {
-            Self::Bridge => AndeBridge::BYTECODE.clone(),
-            Self::Attesters => AndeAttesters::BYTECODE.clone(),
-            Self::Exit => AndeExit::BYTECODE.clone(),
-            Self::TokenBridge => AndeTokenBridge::BYTECODE.clone(),
-        }
-    }
-
-    /// Returns whether the code at `implementation` is this release's.
-    ///
-    /// Immutables depend on the address, so L1 runs the creation code at that address, and the result
-    /// must equal the deployed code in every byte.
-    pub async fn is_release_code(self, l1: &DynProvider, implementation: Address) -> Result<bool> {
-        let deployed = l1.get_code_at(implementation).await?;
-        if deployed.is_empty() {
-            return Ok(false);
-        }
-        let account = AccountOverride { code: Some(self.creation_code()), ..Default::default() };
-        let overrides = StateOverride::from_iter([(implementation, account)]);
-        let request = TransactionRequest::default().to(implementation);
-        let created = l1.call(request).latest().overrides(overrides).await;
-        Ok(unless_reverted(created.map_err(Into::into))? == Some(deployed))
-    }
+async fn coordinator(l1: &DynProvider, consensus: Address) -> Result<Option<(Part, Address)>> {
+    let found = unless_failed(AndeConsensus::new(consensus, l1).coordinator().call().await)?;
+    let Some(address) = found.filter(|it| !it.is_zero()) else { return Ok(None) };
+    let running = RunningChainCoordinator::new(address, l1);
+    let start = match unless_failed(running.firstHeight().call().await)? {
+        Some(height) => unless_failed(running.firstEra().call().await)?.map(|era| (height, era)),
+        None => None,
+    };
+    Ok(Some((Part::Coordinator { consensus, start }, address)))
 }

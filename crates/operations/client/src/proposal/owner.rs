@@ -4,7 +4,12 @@ use alloy::{primitives::Address, providers::Provider as _, sol_types::SolCall as
 use ande_contracts::{AndeAdmin, AndeAttesters, AndeExit, AndeToken, AndeTokenFactory};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 
-use super::{asset::Asset, calls::describe, contracts::BridgeContracts, status::require_open};
+use super::{
+    asset::Asset,
+    calls::describe,
+    contracts::{Administered, is_message},
+    status::require_open,
+};
 use crate::{
     committee::{Member, compose},
     owner::{Change, Outcome, Session, apply},
@@ -15,10 +20,10 @@ use crate::{
 };
 
 /// Has the owner propose `calls`, directly or as an operation of its timelock. Sends nothing if the
-/// same calls are already scheduled or proposed. The session needs [`Session::with_bridge`].
+/// same calls are already scheduled or proposed. The session needs [`Session::with_admin`].
 ///
 /// # Errors
-/// The bridge has no admin, or one of the calls would revert if the admin made it now.
+/// The chain has no admin, or one of the calls would revert if the admin made it now.
 pub async fn propose(session: Session, calls: Vec<AndeAdmin::Call>) -> Result<Outcome> {
     apply(vec![proposal(&session, calls).await?], session).await
 }
@@ -75,14 +80,14 @@ pub async fn refund(
 
 /// Returns the change that withdraws the open proposal, whose number must be `id`.
 pub async fn withdraw(session: &Session, id: u64) -> Result<Change> {
-    let admin = &session.bridge()?.admin;
+    let admin = &session.administered()?.admin;
     require_open(id, admin.openProposal().call().await?.proposal.id)?;
     let call = Call::new(*admin.address(), &AndeAdmin::withdrawCall { id });
     Ok(Change { call, is_in_effect: false })
 }
 
 async fn proposal(session: &Session, calls: Vec<AndeAdmin::Call>) -> Result<Change> {
-    let contracts = session.bridge()?;
+    let contracts = session.administered()?;
     rehearse(contracts, &calls, session.sender.sends()).await?;
     let open = contracts.admin.openProposal().call().await?.proposal;
     let is_in_effect = open.calls == calls;
@@ -94,12 +99,13 @@ async fn proposal(session: &Session, calls: Vec<AndeAdmin::Call>) -> Result<Chan
 }
 
 /// Simulates the calls as the admin, so that a wrong one fails now and not after the vote.
-async fn rehearse(
-    contracts: &BridgeContracts,
-    calls: &[AndeAdmin::Call],
-    sends: bool,
-) -> Result<()> {
+async fn rehearse(contracts: &Administered, calls: &[AndeAdmin::Call], sends: bool) -> Result<()> {
     let l1 = contracts.l1();
+    // L1 cannot simulate a call on the rollup.
+    let calls: Vec<_> = calls.iter().filter(|call| !is_message(&call.data)).cloned().collect();
+    if calls.is_empty() {
+        return Ok(());
+    }
     for (_, code) in calls.iter().filter_map(|call| contracts.as_upgrade(call)) {
         // A dry run of an upgrade has not deployed the new code.
         if !sends && l1.get_code_at(code).await?.is_empty() {
@@ -111,7 +117,7 @@ async fn rehearse(
     let results = simulate(l1, *contracts.admin.address(), &raw).await;
     let results =
         results.wrap_err("cannot simulate the calls; use an L1 endpoint with eth_simulateV1")?;
-    for (call, result) in describe(contracts, calls).await.iter().zip(results) {
+    for (call, result) in describe(contracts, &calls).await.iter().zip(results) {
         if let Err(reverted) = result {
             bail!("cannot {}: {reverted}", call.description);
         }

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::{
     calls::{DescribedCall, describe},
-    contracts::BridgeContracts,
+    contracts::Administered,
 };
 use crate::{
     deployment::Deployment,
@@ -47,8 +47,8 @@ pub struct Proposal {
     pub proposed_at: u64,
     /// When it can be executed, or `None` if its approvals do not suffice.
     pub due_at: Option<u64>,
-    /// When it is due if both parties approve it.
-    pub due_if_both_approve_at: u64,
+    /// When it is due if both parties approve it, or `None` on a chain without attesters.
+    pub due_if_both_approve_at: Option<u64>,
     /// When it is due if one party approves it and the other does not oppose it.
     pub due_if_unopposed_at: u64,
     /// Whether that one approval must be the attesters': the bridge has ended, is broken, or has no
@@ -60,9 +60,9 @@ pub struct Proposal {
     pub executable: bool,
     /// Its calls.
     pub calls: Vec<DescribedCall>,
-    /// The validators' votes.
-    pub validators: Tally,
-    /// The attesters' votes, or `None` if their contract is too broken to name its members.
+    /// The validators' votes, or `None` if the consensus contract is too broken to name them.
+    pub validators: Option<Tally>,
+    /// The attesters' votes, or `None` without a bridge, or if their contract is too broken.
     pub attesters: Option<Tally>,
 }
 
@@ -113,7 +113,7 @@ impl Proposal {
     /// Returns the votes of a party, if they can be read.
     pub const fn tally(&self, party: Party) -> Option<&Tally> {
         match party {
-            Party::Validators => Some(&self.validators),
+            Party::Validators => self.validators.as_ref(),
             Party::Attesters => self.attesters.as_ref(),
         }
     }
@@ -122,16 +122,28 @@ impl Proposal {
 /// Reads the open proposal, if there is one.
 pub async fn open_proposal(
     deployment: &Deployment,
-    contracts: &BridgeContracts,
+    contracts: &Administered,
 ) -> Result<Option<Proposal>> {
     let open = contracts.admin.openProposal().call().await?;
     let (id, proposed_at) = (open.proposal.id, open.proposal.proposedAt);
     if id == 0 {
         return Ok(None);
     }
-    let (members, approved) = (validators(deployment).await?, open.proposal.validatorsApproved);
-    let validators = tally(contracts, id, Party::Validators, members, approved).await?;
-    let attesters = match unless_failed(contracts.attesters.committee().call().await)? {
+    let validators = match unless_failed(validators(deployment).await)? {
+        Some(members) => {
+            let approved = open.proposal.validatorsApproved;
+            Some(tally(contracts, id, Party::Validators, members, approved).await?)
+        }
+        None => None,
+    };
+    let (committee, needs_attesters) = match &contracts.bridge {
+        Some(it) => (
+            unless_failed(it.attesters.committee().call().await)?,
+            unless_failed(it.bridge.isCurrent().call().await)? != Some(true),
+        ),
+        None => (None, false),
+    };
+    let attesters = match committee {
         Some(committee) => {
             let member = |address| Voter { address, signer: None, weight: 1, vote: None };
             let members = committee.keys.into_iter().map(member).collect();
@@ -146,9 +158,12 @@ pub async fn open_proposal(
         id,
         proposed_at,
         due_at,
-        due_if_both_approve_at: proposed_at.saturating_add(UNANIMOUS_DELAY),
+        due_if_both_approve_at: contracts
+            .bridge
+            .is_some()
+            .then_some(proposed_at.saturating_add(UNANIMOUS_DELAY)),
         due_if_unopposed_at: proposed_at.saturating_add(ABSENCE_DELAY),
-        needs_attesters: unless_failed(contracts.bridge.isCurrent().call().await)? != Some(true),
+        needs_attesters,
         lapses_at: open.lapsesAt.saturating_to(),
         executable: due_at.is_some_and(|time| time <= now),
         calls: describe(contracts, &open.proposal.calls).await,
@@ -170,7 +185,7 @@ pub(super) fn require_open(id: u64, open: u64) -> Result<()> {
 }
 
 /// Returns the running epoch's validator set, or the candidates during a halt.
-async fn validators(deployment: &Deployment) -> Result<Vec<Voter>> {
+async fn validators(deployment: &Deployment) -> Result<Vec<Voter>, alloy::contract::Error> {
     let consensus = &deployment.consensus;
     let mut seats = Vec::new();
     if consensus.launched().call().await? {
@@ -192,7 +207,7 @@ async fn validators(deployment: &Deployment) -> Result<Vec<Voter>> {
 }
 
 async fn tally(
-    contracts: &BridgeContracts,
+    contracts: &Administered,
     id: u64,
     party: Party,
     mut members: Vec<Voter>,
@@ -219,7 +234,7 @@ async fn tally(
 
 /// Returns the last vote that an account has sent.
 pub(super) async fn vote_of(
-    contracts: &BridgeContracts,
+    contracts: &Administered,
     id: u64,
     party: Party,
     account: Address,

@@ -1,13 +1,13 @@
 //! Votes on the open proposal, and executes it.
 
-use alloy::primitives::Address;
+use alloy::primitives::{Address, U256};
 use ande_contracts::AndeAdmin::{Vetoed, executeCall, voteCall};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 
 use super::{
     calls::DescribedCall,
-    contracts::BridgeContracts,
+    contracts::{Administered, is_message},
     status::{Party, Proposal, Tally, Vote, Voter, open_proposal, require_open, vote_of},
 };
 use crate::{
@@ -20,6 +20,9 @@ use crate::{
 
 /// The gas that a vote needs in addition if it turns out to complete its party's decision.
 const DECISION_GAS: u64 = 100_000;
+
+/// The most that the bridge pays for a message to the rollup: 0.01 ether. The admin returns the rest.
+const MAX_MESSAGE_FEE: U256 = U256::from_limbs([10u64.pow(16), 0, 0, 0]);
 
 /// A vote that an account wants to cast.
 #[derive(Clone, Copy, Debug)]
@@ -67,7 +70,7 @@ pub struct Executed {
 /// Casts a vote as the member that the sender's address belongs to.
 pub async fn vote(
     deployment: &Deployment,
-    contracts: &BridgeContracts,
+    contracts: &Administered,
     sender: Sender,
     ballot: Ballot,
 ) -> Result<Voted> {
@@ -79,7 +82,7 @@ pub async fn vote(
         ensure!(
             proposal.calls.iter().all(|call| call.recognized),
             "proposal {id} has a call that this release does not recognize, and such a call can \
-             take all funds of the bridge; see `ande proposal show`, and pass \
+             take all funds and all stake; see `ande proposal show`, and pass \
              --accept-unrecognized only if you have verified the call yourself"
         );
     }
@@ -110,7 +113,7 @@ pub async fn vote(
 /// Executes a proposal that is due.
 pub async fn execute(
     deployment: &Deployment,
-    contracts: &BridgeContracts,
+    contracts: &Administered,
     sender: Sender,
     id: u64,
 ) -> Result<Executed> {
@@ -125,12 +128,14 @@ pub async fn execute(
         date(due_at)
     );
     let call = Call::new(*contracts.admin.address(), &executeCall { id });
+    let messages = proposal.calls.iter().filter(|it| is_message(&it.data)).count();
+    let call = call.value(MAX_MESSAGE_FEE * U256::from(messages));
     sender.send(&deployment.url, call).await?;
     let dry_run = !sender.sends();
     Ok(Executed { dry_run, id, calls: proposal.calls, steps: sender.finish().await? })
 }
 
-async fn read(deployment: &Deployment, contracts: &BridgeContracts, id: u64) -> Result<Proposal> {
+async fn read(deployment: &Deployment, contracts: &Administered, id: u64) -> Result<Proposal> {
     let proposal = open_proposal(deployment, contracts).await?;
     require_open(id, proposal.as_ref().map_or(0, |it| it.id))?;
     proposal.wrap_err("no proposal is open")

@@ -17,7 +17,7 @@ use super::{
     roles::Roles,
     source::Source,
     spec::{Bridge, DAY, SPARE_ATTESTERS, TokenCap},
-    steps::{Addresses, set_up},
+    steps::Addresses,
 };
 use crate::{
     implementations,
@@ -91,7 +91,7 @@ fn token_caps(source: &Source, list: &[file::TokenCap]) -> Vec<TokenCap> {
 /// Returns the steps that deploy the implementations, the bridge and the token factory.
 pub(super) fn deploy(bridge: &Bridge, at: &Addresses) -> Vec<Step> {
     let terms = BridgeTerms {
-        consensus: at.consensus,
+        consensus: at.core.consensus,
         delay: bridge.delay,
         cap: bridge.cap,
         capsTokens: true,
@@ -99,34 +99,33 @@ pub(super) fn deploy(bridge: &Bridge, at: &Addresses) -> Vec<Step> {
     };
     let Committee { keys, endpoints, threshold } = bridge.committee.clone();
     let members = AndeAttesters::Committee { keys, endpoints, threshold };
-    let admin = (at.consensus, implementations::address(Part::Attesters), members.clone());
-    let proxy = |part, name: &str, initializer: Vec<u8>| {
-        let arguments = (at.admin, implementations::address(part), Bytes::from(initializer));
-        let contract = Contract::new("AndeProxy", at.of(part), arguments.abi_encode_params());
-        Contract { label: format!("{name} (proxy)"), ..contract }
+    let admin = (at.core.consensus, Part::Attesters.release_address(), members.clone());
+    let proxy = |part: Part, address, initializer: Vec<u8>| {
+        let arguments = (at.core.admin, part.release_address(), Bytes::from(initializer));
+        let contract = Contract::new("AndeProxy", address, arguments.abi_encode_params());
+        Contract { label: format!("{} (proxy)", part.code().name), ..contract }
     };
     let mut main = step::bridge(at.bridge, terms, bridge.committee.clone());
     main.contracts.extend([
-        Contract::new("AndeAdmin", at.admin, admin.abi_encode_params()),
+        Contract::new("AndeAdmin", at.core.admin, admin.abi_encode_params()),
         proxy(
             Part::Attesters,
-            "AndeAttesters",
+            at.attesters,
             AndeAttesters::initializeCall { members }.abi_encode(),
         ),
-        proxy(Part::Exit, "AndeExit", AndeExit::initializeCall::new((at.bridge,)).abi_encode()),
+        proxy(Part::Exit, at.exit, AndeExit::initializeCall::new((at.bridge,)).abi_encode()),
     ]);
-    let beacon = (implementations::address(Part::TokenBridge), at.admin).abi_encode_params();
+    let beacon = (Part::TokenBridge.release_address(), at.core.admin).abi_encode_params();
     let factory =
         step::token_factory(at.token_factory, at.bridge).with_inner("UpgradeableBeacon", beacon);
-    Part::ALL.map(implementations::step).into_iter().chain([main, factory]).collect()
+    Part::BRIDGE.into_iter().flat_map(implementations::steps).chain([main, factory]).collect()
 }
 
 /// Returns the step that sets the caps of the listed tokens, if there are any.
 pub(super) fn cap_tokens(bridge: &Bridge, at: &Addresses) -> Option<Step> {
     let set = |cap: &TokenCap| AndeBridge::setCapCall::new((cap.token, cap.amount)).abi_encode();
     let calls: Vec<_> = bridge.token_caps.iter().map(set).collect();
-    (!calls.is_empty())
-        .then(|| set_up("set the token caps", (at.timelock, at.bridge), calls, false))
+    (!calls.is_empty()).then(|| at.core.set_up("set the token caps", at.bridge, calls, false))
 }
 
 #[cfg(test)]

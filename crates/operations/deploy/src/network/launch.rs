@@ -17,7 +17,7 @@ use super::{
 };
 use crate::step::{Contract, Step};
 
-/// The name of the bridge's admin among the contracts of `network.json`.
+/// The name of the admin among the contracts of `network.json`.
 pub(super) const ADMIN_KEY: &str = "admin";
 
 /// A rehearsed deployment.
@@ -38,11 +38,11 @@ impl Launch {
         let at = Addresses::new(&spec);
         let genesis = Genesis::new(&spec, &at, predeploys)?;
         let mut rehearsal = Rehearsal::new(&spec, is_amsterdam)?;
-        let mut steps = steps::up_to_consensus(&spec, &at)?;
+        let mut steps = steps::up_to_consensus(&spec, &at);
         rehearsal.run(&mut steps)?;
-        let profile = rehearsal.read(at.consensus, &AndeConsensus::configCall {})?;
+        let profile = rehearsal.read(at.core.consensus, &AndeConsensus::configCall {})?;
         let config = steps::config(&spec, profile, genesis.hash);
-        let mut later = steps::after_consensus(&spec, &at, &config)?;
+        let mut later = steps::after_consensus(&spec, &at, &config);
         rehearsal.run(&mut later)?;
         steps.extend(later);
         Ok(Self { spec, at, genesis, config, steps, code: rehearsal.code() })
@@ -76,10 +76,10 @@ impl Launch {
             l1_deployment_block,
             genesis_hash: self.genesis.hash,
             contracts: NetworkContracts {
-                consensus: at.consensus,
-                coordinator: at.coordinator,
-                stake_token: at.token,
-                timelock: Some(at.timelock),
+                consensus: at.core.consensus,
+                coordinator: at.core.coordinator,
+                stake_token: at.core.token,
+                timelock: Some(at.core.timelock),
                 bridge: spec.bridge.as_ref().map(|_| at.bridge),
                 attesters: spec.bridge.as_ref().map(|_| at.attesters),
                 rewards: Some(at.rewards),

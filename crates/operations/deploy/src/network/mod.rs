@@ -13,6 +13,7 @@
 
 mod apply;
 mod bridge;
+pub(crate) mod core_contracts;
 mod earlier_release;
 mod explorer;
 mod file;
@@ -29,7 +30,7 @@ mod safety;
 mod source;
 pub(crate) mod spec;
 mod sponsor;
-pub(crate) mod steps;
+mod steps;
 mod trust;
 mod validate;
 mod verify;

@@ -35,6 +35,10 @@ fn without_bridge(spec: &Spec) -> Vec<String> {
             any_of(&owner.proposers),
             duration(owner.delay)
         ),
+        "Proposals: the owner can propose to upgrade the contracts, and so to take all stake. A \
+         proposal takes effect after 14 days if validators with more than two thirds of the stake \
+         approve it. An owner that holds enough stake tokens can become those validators."
+            .to_owned(),
         "Imported state: the network has no bridge, and nothing on L1 backs its ether. Users can \
          compare chain.imported_state with the old chain's state root. L1 does not store \
          genesis.state, without which nobody can rebuild the chain, so publish that file."
@@ -75,10 +79,10 @@ fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
             any_of(&owner.proposers),
             duration(owner.delay)
         ),
-        "Proposals: the owner can propose to upgrade the bridge or to replace the attesters, and so \
-         to take the bridge's funds. A proposal takes effect after 2 days if the validators and the \
-         attesters approve it, and after 14 days if one of them approves it and the other does not \
-         oppose it. Both must therefore watch for proposals."
+        "Proposals: the owner can propose to upgrade the contracts or to replace the attesters, and \
+         so to take the bridge's funds and all stake. A proposal takes effect after 2 days if the \
+         validators and the attesters approve it, and after 14 days if one of them approves it and \
+         the other does not oppose it. Both must therefore watch for proposals."
             .to_owned(),
         "The end: about 90 days after the last batch that withdrawals can use, anyone can end the \
          bridge. Users then exit with proofs of their balances in that batch, and later \

@@ -59,8 +59,7 @@ async fn examine(
     }
     proposal(view.proposal, findings);
     end(&view, client.latest_block().await?.timestamp, findings);
-    let coordinator = client.call(l1.consensus, &AndeConsensus::coordinatorCall {}, at).await?;
-    stoppages(&view, coordinator, findings);
+    stoppages(&view, findings);
     if view.is_closed() || view.error.is_some() {
         return Ok(());
     }
@@ -75,6 +74,7 @@ async fn examine(
     if view.capabilities.has_admin() && !is_development_chain_id(l1.chain_id) {
         spares(committee, findings);
     }
+    let coordinator = client.call(l1.consensus, &AndeConsensus::coordinatorCall {}, at).await?;
     let tip = client.call(coordinator, &AndeSequencerCoordinator::tipCall {}, at).await?;
     let members = committee.keys.iter().zip(&committee.endpoints);
     let problems = join_all(members.map(async |(key, endpoint)| {
@@ -122,8 +122,8 @@ fn proposal(open: Option<OpenProposal>, findings: &mut Findings) {
     );
 }
 
-/// Reports what stops records and deposits. `coordinator` is that of the consensus contract.
-fn stoppages(view: &BridgeView, coordinator: Address, findings: &mut Findings) {
+/// Reports what stops records and deposits.
+fn stoppages(view: &BridgeView, findings: &mut Findings) {
     if let Some(error) = &view.error {
         findings.warning(
             "bridge-unread",
@@ -141,16 +141,6 @@ fn stoppages(view: &BridgeView, coordinator: Address, findings: &mut Findings) {
             format!("the guardian's strike of {} stops records and deposits", date(time)),
             "once the incident is over, the guardian runs `ande bridge lift`: \
              docs/chain-owners/bridge-incident.md",
-        );
-    }
-    if !view.follows(coordinator) {
-        findings.warning(
-            "bridge-coordinator",
-            format!(
-                "the bridge takes no new root and no deposit, because it does not use the present \
-                 coordinator {coordinator}"
-            ),
-            "the owner must propose the bridge's setCoordinator: docs/chain-owners/repair.md",
         );
     }
 }
@@ -268,14 +258,11 @@ mod tests {
     }
 
     #[test]
-    fn a_strike_a_replaced_coordinator_and_a_proposal_are_reported() {
-        let present = Address::repeat_byte(1);
-        let healthy = BridgeView { coordinator: Some(present), ..BridgeView::default() };
-        let of = |view: &BridgeView, coordinator| found(|it| stoppages(view, coordinator, it));
-        assert_eq!(of(&healthy, present), "");
-        assert!(of(&healthy, Address::ZERO).starts_with("[bridge-coordinator]"));
-        let struck = BridgeView { struck_at: Some(DAY), ..healthy };
-        assert!(of(&struck, present).contains("02 Jan 1970"));
+    fn a_strike_and_a_proposal_are_reported() {
+        let of = |view: &BridgeView| found(|it| stoppages(view, it));
+        assert_eq!(of(&BridgeView::default()), "");
+        let struck = BridgeView { struck_at: Some(DAY), ..BridgeView::default() };
+        assert!(of(&struck).contains("02 Jan 1970"));
 
         let open = OpenProposal { id: 3, proposed_at: DAY, due_at: Some(15 * DAY), lapses_at: 0 };
         let text = found(|findings| proposal(Some(open), findings));

@@ -52,7 +52,7 @@ fn scheduled(
     for (key, value) in keys.as_object().unwrap() {
         genesis["config"][key] = value.clone();
         let link = BridgeLink { l1_chain_id: config.l1.chain_id, bridge: Address::repeat_byte(1) };
-        for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+        for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
             genesis["alloc"][address.to_string()] = json!(account);
         }
     }

@@ -54,7 +54,7 @@ fn configure(dir: &Path, anvil: &Anvil) -> NodeConfig {
         "gasLimit": "0x1c9c380", "difficulty": "0x0", "baseFeePerGas": "0x1",
         "alloc": { holder().address().to_string(): { "balance": "0xffffffffffff" } }
     });
-    for (address, account) in link.accounts(AndeGate::DEPLOYED_BYTECODE.clone()) {
+    for (address, account) in link.accounts(ande_contracts::rollup::gate_accounts()) {
         genesis["alloc"][address.to_string()] = json!(account);
     }
     std::fs::write(dir.join("genesis.json"), genesis.to_string()).unwrap();

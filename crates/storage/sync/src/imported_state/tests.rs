@@ -335,7 +335,10 @@ fn a_genesis_that_would_lose_money_or_stall_is_rejected() {
     let mut cancun = genesis(&json!({}));
     cancun["config"].as_object_mut().unwrap().remove("pragueTime");
     for (mut genesis, words) in [
-        (genesis(&json!(BTreeMap::from(link.accounts(CODE)))), "cannot have a bridge"),
+        (
+            genesis(&json!(link.accounts(ande_contracts::rollup::gate_accounts()))),
+            "cannot have a bridge",
+        ),
         (
             genesis(&json!({ system.to_string(): { "balance": "0x0", "code": code } })),
             "system contract",

@@ -1,5 +1,5 @@
 //! `ande network`: the arguments and the output of the commands that launch a network from
-//! `network.toml` and upgrade its bridge. [`ande_deploy`] does the work.
+//! `network.toml` and upgrade its contracts. [`ande_deploy`] does the work.
 
 mod apply;
 mod import;
@@ -50,15 +50,15 @@ pub(crate) enum NetworkCommand {
         ande network verify --l1-rpc https://l1.example\n  \
         ande network verify --l1-rpc https://l1.example --explorer explorer")]
     Verify(VerifyArgs),
-    /// Move the bridge's contracts to the code of this release
+    /// Move the contracts on L1 and on the rollup to the code of this release
     ///
-    /// The command deploys the code that L1 lacks, and has the owner make one proposal that upgrades
+    /// The command deploys the missing code, and has the owner make one proposal that upgrades
     /// every contract whose code differs. The validators and the attesters then vote on it. See
     /// docs/chain-owners/repair.md.
     #[command(after_help = "Examples:\n  \
-        ande network upgrade --config node.toml --dry-run\n  \
-        ande network upgrade --config node.toml --deploy-only --key any.key\n  \
-        ande network upgrade --config node.toml --from 0x3C44... --safe-batch upgrade.json")]
+        ande network upgrade --config node.toml --node http://node:8545 --dry-run\n  \
+        ande network upgrade --config node.toml --node http://node:8545 --deploy-only --key any.key\n  \
+        ande network upgrade --config node.toml --l1-only --from 0x3C44... --safe-batch upgrade.json")]
     Upgrade(Box<UpgradeArgs>),
     /// Convert the state dump of an existing chain into the state file of a new one
     ///

@@ -1,19 +1,20 @@
-//! `ande network upgrade`: has the owner propose this release's code for the bridge.
+//! `ande network upgrade`: has the owner propose this release's code for the chain's contracts.
 
 use ande_client::{
     owner::{Outcome, Session},
     proposal::propose,
     text::note,
 };
-use ande_deploy::upgrade::{Replacement, Upgrade};
+use ande_deploy::upgrade::{Replacement, Rollup, Upgrade};
 use clap::Args;
-use eyre::Result;
+use eyre::{ContextCompat as _, Result};
 use serde::Serialize;
+use url::Url;
 
 use crate::{
     commands::{
         owner,
-        parties::{Account, open_bridge},
+        parties::{Account, open_admin},
     },
     deployment::ChainArgs,
     output::Output,
@@ -26,6 +27,12 @@ pub(crate) struct UpgradeArgs {
     chain: ChainArgs,
     #[command(flatten)]
     account: Account,
+    /// JSON-RPC endpoint of a rollup node. A chain with a bridge needs it or --l1-only
+    #[arg(long, value_name = "URL")]
+    node: Option<Url>,
+    /// Leave the contracts on the rollup as they are, for example while no node runs
+    #[arg(long, conflicts_with = "node")]
+    l1_only: bool,
     /// Deploy the new code and propose nothing. Any funded key can do this for an owner that is a
     /// Safe or a hardware wallet
     #[arg(long, conflicts_with_all = ["dry_run", "safe_batch", "from"])]
@@ -43,15 +50,19 @@ struct Upgraded<'a> {
 
 impl UpgradeArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
-        let (deployment, bridge) = open_bridge(&self.chain).await?;
-        let mut upgrade = Upgrade::find(&deployment.url, &bridge).await?;
+        let (deployment, contracts) = open_admin(&self.chain).await?;
+        let rollup = match contracts.bridge() {
+            Ok(_) if !self.l1_only => Some(self.rollup()?),
+            _ => None,
+        };
+        let mut upgrade = Upgrade::find(&deployment.url, rollup, &contracts).await?;
         if upgrade.replacements.is_empty() {
-            let text = concat!(
-                "Nothing differs: the bridge runs the code of ANDE ",
-                env!("CARGO_PKG_VERSION"),
-                ".\n"
+            let (scope, version) =
+                (if self.l1_only { " on L1" } else { "" }, env!("CARGO_PKG_VERSION"));
+            let text = format!(
+                "Nothing differs: the upgradeable contracts{scope} run the code of ANDE {version}.\n"
             );
-            return output.show(&Upgraded { replacements: &[], outcome: None }, |_| text.into());
+            return output.show(&Upgraded { replacements: &[], outcome: None }, |_| text);
         }
         let (Account { payer, mode }, mut key) = (&self.account, None);
         let sender = mode.sender(|| {
@@ -64,23 +75,31 @@ impl UpgradeArgs {
         let replacements = &upgrade.replacements;
         if self.deploy_only {
             return output.show(&Upgraded { replacements, outcome: None }, |_| {
-                "L1 has the new code. The owner can now run this command without --deploy-only.\n"
+                "The new code is deployed. The owner can now run this command without --deploy-only.\n"
                     .into()
             });
         }
         if !upgrade.is_deployed() {
             note(
-                "L1 lacks the new code, so the calls below are not recognized yet; first run this \
+                "the new code is not deployed, so the calls below would fail; first run this \
                  command with --deploy-only and a funded key",
             );
         }
         let calls = replacements.iter().map(|it| it.call.clone()).collect();
-        let session = Session::open(deployment, sender).await?.with_bridge(bridge);
+        let session = Session::open(deployment, sender).await?.with_admin(contracts);
         let outcome = propose(session, calls).await?;
         if output.json {
             let upgraded = Upgraded { replacements, outcome: Some(&outcome) };
             return output.show(&upgraded, |_| String::new());
         }
         owner::show(&outcome, output)
+    }
+
+    fn rollup(&self) -> Result<Rollup> {
+        let url = self.node.clone().wrap_err(
+            "pass --node with a rollup node's URL, or --l1-only to skip the contracts on the rollup",
+        )?;
+        let genesis = self.chain.genesis()?.wrap_err("--node needs --network or --config")?;
+        Ok(Rollup { url, chain_id: genesis.chain_id() })
     }
 }

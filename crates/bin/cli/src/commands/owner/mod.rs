@@ -20,7 +20,7 @@ use eyre::{Result, ensure};
 use self::fork::{Announcement, ForksContract};
 pub(crate) use self::screen::show;
 use crate::{
-    commands::parties::{Account, find_bridge, open_bridge},
+    commands::parties::{Account, find_admin, open_admin},
     deployment::ChainArgs,
     output::Output,
 };
@@ -188,15 +188,15 @@ impl OwnerCommand {
         };
         let open_to_decode = async |account: &Account| {
             let (sender, deployment) = (account.sender()?, chain.open().await?);
-            let bridge = find_bridge(chain, &deployment).await;
+            let contracts = find_admin(chain, &deployment).await;
             let session = Session::open(deployment, sender).await?;
-            eyre::Ok(bridge.into_iter().fold(session, Session::with_bridge))
+            eyre::Ok(contracts.into_iter().fold(session, Session::with_admin))
         };
         let outcome = match self {
             Self::Show(search) => {
                 let deployment = chain.open().await?;
-                let bridge = find_bridge(chain, &deployment).await;
-                let found = overview(&deployment, bridge.as_ref(), search.events()).await?;
+                let contracts = find_admin(chain, &deployment).await;
+                let found = overview(&deployment, contracts.as_ref(), search.events()).await?;
                 return output.show(&found, screen::overview);
             }
             Self::Set { assignments, account } => {
@@ -242,19 +242,19 @@ impl OwnerCommand {
                     .await
             }
             Self::Cap { amount, token, account } => {
-                let session = bridge_session(chain, &account).await?;
+                let session = admin_session(chain, &account).await?;
                 apply(vec![set_cap(&session, token, &amount).await?], session).await
             }
             Self::ReplaceAttesters { members, threshold, account } => {
-                let session = bridge_session(chain, &account).await?;
+                let session = admin_session(chain, &account).await?;
                 apply(vec![replace_attesters(&session, members, threshold).await?], session).await
             }
             Self::Refund { amount, to, token, account } => {
-                let session = bridge_session(chain, &account).await?;
+                let session = admin_session(chain, &account).await?;
                 apply(vec![refund(&session, token, to, &amount).await?], session).await
             }
             Self::WithdrawProposal { id, account } => {
-                let session = bridge_session(chain, &account).await?;
+                let session = admin_session(chain, &account).await?;
                 apply(vec![withdraw(&session, id).await?], session).await
             }
             Self::Execute(Selected { id, search, account }) => {
@@ -268,10 +268,10 @@ impl OwnerCommand {
     }
 }
 
-/// Opens the owner's session for a task on the bridge.
-async fn bridge_session(chain: &ChainArgs, account: &Account) -> Result<Session> {
-    let (deployment, bridge) = open_bridge(chain).await?;
-    Ok(Session::open(deployment, account.sender()?).await?.with_bridge(bridge))
+/// Opens the owner's session for a proposal or a task on the bridge.
+async fn admin_session(chain: &ChainArgs, account: &Account) -> Result<Session> {
+    let (deployment, contracts) = open_admin(chain).await?;
+    Ok(Session::open(deployment, account.sender()?).await?.with_admin(contracts))
 }
 
 impl Search {

@@ -1,4 +1,4 @@
-//! `ande proposal`: reads, votes on and executes the owner's proposal to change the bridge.
+//! `ande proposal`: reads, votes on and executes the owner's proposal.
 
 mod screen;
 
@@ -8,7 +8,7 @@ use eyre::{ContextCompat as _, Result};
 use serde::Serialize;
 
 use crate::{
-    commands::parties::{Account, open_bridge, show_steps},
+    commands::parties::{Account, open_admin, show_steps},
     deployment::ChainArgs,
     output::Output,
 };
@@ -69,15 +69,15 @@ struct Shown {
 
 impl ProposalCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let (deployment, bridge) = open_bridge(chain).await?;
+        let (deployment, contracts) = open_admin(chain).await?;
         let cast = async |Voter { selected, party }, choice, accepts_unrecognized| {
             let ballot = Ballot { id: selected.id, vote: choice, party, accepts_unrecognized };
-            let voted = vote(&deployment, &bridge, selected.account.sender()?, ballot).await?;
+            let voted = vote(&deployment, &contracts, selected.account.sender()?, ballot).await?;
             show_steps(&voted, &voted.steps, &screen::voted(&voted), output)
         };
         match self {
             Self::Show => {
-                let shown = Shown { proposal: open_proposal(&deployment, &bridge).await? };
+                let shown = Shown { proposal: open_proposal(&deployment, &contracts).await? };
                 output.show(&shown, |shown| {
                     let text = shown.proposal.as_ref().map(screen::proposal);
                     text.unwrap_or_else(|| "No proposal is open.".into()) + "\n"
@@ -88,7 +88,7 @@ impl ProposalCommand {
             }
             Self::Veto(voter) => cast(voter, Vote::Veto, false).await,
             Self::Execute(Selected { id, account }) => {
-                let done = execute(&deployment, &bridge, account.sender()?, id).await?;
+                let done = execute(&deployment, &contracts, account.sender()?, id).await?;
                 show_steps(&done, &done.steps, &screen::executed(&done), output)
             }
         }

@@ -11,7 +11,7 @@ pub(super) fn proposal(proposal: &Proposal) -> String {
     lines.extend(numbered(&proposal.calls));
     if !proposal.calls.iter().all(|call| call.recognized) {
         lines.push(format!(
-            "!!! A call that is not recognized can take all funds of the bridge. Unless you can \
+            "!!! A call that is not recognized can take all funds and all stake. Unless you can \
              verify it, run: ande proposal veto {id}"
         ));
     }
@@ -19,17 +19,26 @@ pub(super) fn proposal(proposal: &Proposal) -> String {
         lines.push(String::new());
         match proposal.tally(party) {
             Some(tally) => lines.extend(votes(party, tally)),
+            None if party == Party::Attesters && proposal.due_if_both_approve_at.is_none() => {
+                lines.push("The chain has no bridge, and so no attesters.".to_owned());
+            }
             None => lines.push(format!("The contract of the {} names no members.", party.name())),
         }
     }
     lines.push(String::new());
-    lines.push(match proposal.due_at {
-        Some(_) if proposal.executable => format!("It is due. Run: ande proposal execute {id}"),
-        Some(time) => format!("From {}, run: ande proposal execute {id}", date(time)),
-        None => format!(
+    lines.push(match (proposal.due_at, proposal.due_if_both_approve_at) {
+        (Some(_), _) if proposal.executable => {
+            format!("It is due. Run: ande proposal execute {id}")
+        }
+        (Some(time), _) => format!("From {}, run: ande proposal execute {id}", date(time)),
+        (None, None) => format!(
+            "Its approvals do not suffice. It is due from {} if the validators approve.",
+            date(proposal.due_if_unopposed_at)
+        ),
+        (None, Some(soonest)) => format!(
             "Its approvals do not suffice. It is due from {} if both parties approve, and from {} \
              if {}.",
-            date(proposal.due_if_both_approve_at),
+            date(soonest),
             date(proposal.due_if_unopposed_at),
             match proposal.needs_attesters {
                 true => "the attesters approve and the validators do not oppose",

@@ -121,7 +121,7 @@ async fn apply_continues_after_every_interruption_with_the_same_result() {
         assert!(!team.path("network.json").exists());
         if nonce == 7 {
             l1.set_balance(team.deployer, U256::from(1)).await;
-            assert_contains(&team.error("apply", &l1), &["9 of 20", "too little ether"]);
+            assert_contains(&team.error("apply", &l1), &["9 of 22", "too little ether"]);
             l1.set_balance(team.deployer, wei(100)).await;
 
             team.set("validators.min_stake", "999");

@@ -28,7 +28,7 @@ const GUARDIAN: Address = Address::repeat_byte(0x52);
 const TREASURY: Address = Address::repeat_byte(0x53);
 const ATTESTER: Address = Address::repeat_byte(0x54);
 /// The transactions of a network with a new token, a sponsor and the pool factory.
-const STEPS: u64 = 20;
+const STEPS: u64 = 22;
 
 /// Returns one more validator than the contract's profile needs for a launch.
 fn validators() -> [Address; 5] {

@@ -1,4 +1,4 @@
-//! `ande network upgrade`, and what `verify` says of a bridge with other code.
+//! `ande network upgrade`, and what `verify` says of contracts with other code.
 
 use std::fs;
 
@@ -7,8 +7,12 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolCall as _,
 };
-use ande_client::amount::wei;
-use ande_contracts::{AndeAdmin, AndeBridgeProxy::upgradeToAndCallCall, AndeTokenFactory};
+use ande_client::{amount::wei, proposal::Part};
+use ande_contracts::{
+    ADMIN_SLOT, AndeAdmin, AndeBridgeProxy::upgradeToAndCallCall, AndeConsensus, AndeTokenFactory,
+    IMPLEMENTATION_SLOT,
+};
+use ande_primitives::GATE;
 use serde_json::{Value, json};
 
 use super::{ATTESTER, L1, MULTISIG, Team, address, assert_contains};
@@ -17,9 +21,6 @@ alloy::sol! {
     function upgradeTo(address implementation);
 }
 
-const IMPLEMENTATION_SLOT: B256 =
-    b256!("360894a13ba1a3210667c828492db98dca3e2076cc3735a920a3ca505d382bbc");
-const ADMIN_SLOT: B256 = b256!("b53127684a568b3173ae13b9f8a6016e243e63b6e8ee1178d6a717850b5d6103");
 /// The storage slot of OpenZeppelin's `Initializable`.
 const INITIALIZED_SLOT: B256 =
     b256!("f0c57e16840df040f15088dc2f81fe391c3923bec73e23a9662efc9c229c6a00");
@@ -49,6 +50,42 @@ impl L1 {
         self.rpc("evm_increaseTime", json!([seconds])).await;
         self.rpc("evm_mine", json!([])).await;
     }
+
+    /// The attesters approve a proposal, which is executed after 14 days.
+    async fn pass_proposal(&self, admin: Address, id: u64) {
+        let (party, choice) = ATTESTERS_APPROVE;
+        self.send(ATTESTER, admin, AndeAdmin::voteCall { id, party, choice }.abi_encode()).await;
+        self.wait(14 * DAY).await;
+        self.send(ATTESTER, admin, AndeAdmin::executeCall { id }.abi_encode()).await;
+    }
+}
+
+impl Team {
+    fn upgrade(&self, l1: &L1, flags: &[&str]) -> Value {
+        self.json(
+            &[&["upgrade", "--network", "network.json", "--l1-rpc", &l1.url()], flags].concat(),
+        )
+    }
+
+    /// The Safe schedules the upgrade in the timelock, which then makes the proposal. Returns what
+    /// `ande proposal show` prints.
+    async fn propose(&self, l1: &L1, flags: &[&str]) -> Value {
+        let (url, safe) = (l1.url(), MULTISIG.to_string());
+        let chain = ["--network", "network.json", "--l1-rpc", &url];
+        let scheduled =
+            self.upgrade(l1, &[flags, &["--from", &safe, "--safe-batch", "upgrade.json"]].concat());
+        let batch: Value = serde_json::from_str(&self.read("upgrade.json")).unwrap();
+        fs::remove_file(self.path("upgrade.json")).unwrap();
+        let [call] = &batch["transactions"].as_array().unwrap()[..] else { panic!("{batch}") };
+        let input = hex::decode(&call["data"].as_str().unwrap()[2..]).unwrap();
+        l1.send(MULTISIG, address(&call["to"]), input).await;
+        l1.wait(2 * DAY).await;
+        let operation = scheduled["operation"].as_str().unwrap();
+        let execute = ["owner", "execute", operation, "--key", "deployer.key"];
+        self.ande(&[&execute[..], &chain].concat()).unwrap();
+        let shown = self.ande(&[&["proposal", "show", "--json"][..], &chain].concat()).unwrap();
+        serde_json::from_str::<Value>(&shown).unwrap()["proposal"].take()
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -59,9 +96,9 @@ async fn a_proposal_moves_a_bridge_with_other_code_to_this_release() {
     let (network, url) = (team.network(), l1.url());
     let at = |name: &str| address(&network["contracts"][name]);
     let chain = ["--network", "network.json", "--l1-rpc", &url];
-    let upgrade = |flags: &[&str]| team.json(&[&["upgrade"][..], &chain, flags].concat());
+    let upgrade = |flags: &[&str]| team.upgrade(&l1, &[&["--l1-only"], flags].concat());
     let verify = ["verify", "--l1-rpc", &url];
-    assert_eq!(team.json(&verify)["implementations"].to_string().matches("as deployed").count(), 4);
+    assert_eq!(team.json(&verify)["implementations"].to_string().matches("as deployed").count(), 7);
     assert_eq!(upgrade(&[]), json!({ "replacements": [] }));
 
     // The exit contract runs this release's code at another address. The bridge and the token pairs
@@ -99,29 +136,72 @@ async fn a_proposal_moves_a_bridge_with_other_code_to_this_release() {
         assert_eq!(l1.nonce(team.deployer).await, sent + 1);
     }
 
-    let scheduled = upgrade(&["--from", &MULTISIG.to_string(), "--safe-batch", "upgrade.json"]);
-    let batch: Value = serde_json::from_str(&team.read("upgrade.json")).unwrap();
-    let [call] = &batch["transactions"].as_array().unwrap()[..] else { panic!("{batch}") };
-    let input = hex::decode(&call["data"].as_str().unwrap()[2..]).unwrap();
-    l1.send(MULTISIG, address(&call["to"]), input).await;
-    l1.wait(2 * DAY).await;
-    let operation = scheduled["operation"].as_str().unwrap();
-    let execute = ["owner", "execute", operation, "--key", "deployer.key"];
-    team.ande(&[&execute[..], &chain].concat()).unwrap();
+    team.propose(&l1, &["--l1-only"]).await;
     assert_contains(&team.differences(&l1), &["note: proposal 1 has been open since 20"]);
 
-    let (party, choice) = ATTESTERS_APPROVE;
-    let vote = AndeAdmin::voteCall { id: 1, party, choice };
-    l1.send(ATTESTER, at("admin"), vote.abi_encode()).await;
-    l1.wait(14 * DAY).await;
-    l1.send(ATTESTER, at("admin"), AndeAdmin::executeCall { id: 1 }.abi_encode()).await;
+    l1.pass_proposal(at("admin"), 1).await;
     assert_eq!(l1.implementation(at("bridge")).await, release);
-    assert_eq!(team.json(&verify)["implementations"].to_string().matches("as deployed").count(), 3);
-    assert_contains(&team.run(&[&["upgrade"][..], &chain].concat()).out, &["Nothing differs"]);
+    assert_eq!(team.json(&verify)["implementations"].to_string().matches("as deployed").count(), 6);
+    assert_contains(
+        &team.run(&[&["upgrade", "--l1-only"][..], &chain].concat()).out,
+        &["Nothing differs"],
+    );
 
     l1.rpc("anvil_setStorageAt", json!([at("exit"), ADMIN_SLOT, MULTISIG.into_word()])).await;
     let other_admin = format!("the admin of the exit contract is {MULTISIG:?}");
     assert_contains(&team.differences(&l1), &[&other_admin]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_owner_and_the_attesters_repair_a_consensus_contract_that_answers_nothing() {
+    let (team, l1) = (Team::ready(), L1::start().await);
+    team.deploy(&l1).await;
+    l1.set_balance(team.deployer, wei(10)).await;
+    let network = team.network();
+    let at = |name: &str| address(&network["contracts"][name]);
+    let (admin, old_coordinator) = (at("admin"), Address::repeat_byte(0x71));
+    l1.copy_code(l1.implementation(at("coordinator")).await, old_coordinator, &[0]).await;
+    l1.send(admin, at("consensus"), AndeConsensus::setDutiesCall::new((admin,)).abi_encode()).await;
+    for (proxy, code) in [(at("coordinator"), old_coordinator), (at("consensus"), admin)] {
+        l1.send(admin, proxy, upgradeToAndCallCall::new((code, Bytes::new())).abi_encode()).await;
+    }
+
+    let proposal = team.propose(&l1, &["--l1-only"]).await;
+    assert_eq!(proposal["validators"], Value::Null);
+    assert_eq!(proposal["calls"].to_string().matches(r#""recognized":true"#).count(), 2);
+    l1.pass_proposal(admin, 1).await;
+    // Only a working consensus contract names the coordinator.
+    let found = team.differences(&l1);
+    assert_contains(&found, &[&format!("of the coordinator is {old_coordinator}, whose code")]);
+    assert_eq!(found.matches("differs: ").count(), 1, "{found}");
+
+    team.upgrade(&l1, &["--l1-only", "--deploy-only", "--key", "deployer.key"]);
+    assert_eq!(team.propose(&l1, &["--l1-only"]).await["calls"][0]["recognized"], true);
+    l1.pass_proposal(admin, 2).await;
+    let verified = team.json(&["verify", "--l1-rpc", &l1.url()])["implementations"].to_string();
+    assert_eq!(verified.matches("an upgrade to the code of").count(), 1, "{verified}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_code_of_a_part_on_the_rollup_is_deployed_there() {
+    let (team, l1, rollup) = (Team::ready(), L1::start().await, L1::start().await);
+    team.deploy(&l1).await;
+    for chain in [&l1, &rollup] {
+        chain.set_balance(team.deployer, wei(10)).await;
+    }
+    let (url, node) = (l1.url(), rollup.url());
+    let words = ["upgrade", "--network", "network.json", "--l1-rpc", &url];
+    assert_contains(&team.run(&words).err, &["pass --node"]);
+    assert_contains(&team.run(&[&words[..], &["--node", &node]].concat()).err, &["serves chain"]);
+
+    rollup.rpc("anvil_setChainId", json!([team.network()["l2_chain_id"]])).await;
+    rollup.rpc("anvil_setStorageAt", json!([GATE, ADMIN_SLOT, GATE.into_word()])).await;
+    team.upgrade(&l1, &["--node", &node, "--deploy-only", "--key", "deployer.key"]);
+    let code = rollup.provider.get_code_at(Part::Gate.release_address()).await.unwrap();
+    assert_eq!(code, ande_contracts::AndeGate::DEPLOYED_BYTECODE);
+    let calls = team.propose(&l1, &["--node", &node]).await["calls"].take();
+    let [call] = &calls.as_array().unwrap()[..] else { panic!("{calls}") };
+    assert_contains(&call.to_string(), &["upgrade the gate on the rollup", r#""recognized":true"#]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -137,10 +137,10 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     ] {
         l1.send(timelock, to, input).await;
     }
-    let governance = consensus.duties().call().await.unwrap().create(1);
-    let mut code = l1.provider.get_code_at(governance).await.unwrap().to_vec();
+    let duties = consensus.duties().call().await.unwrap();
+    let mut code = l1.provider.get_code_at(duties).await.unwrap().to_vec();
     *code.last_mut().unwrap() ^= 1;
-    l1.rpc("anvil_setCode", json!([governance, Bytes::from(code)])).await;
+    l1.rpc("anvil_setCode", json!([duties, Bytes::from(code)])).await;
     let found = user.differences(&l1);
     let expected = [
         "the parameter jailDuration becomes 9",
@@ -151,7 +151,7 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
         &format!("note: the attester committee is now 1 of [{stranger}]"),
         "note: the guardian's strike has stopped records and deposits since 20",
         &format!("{stranger} has the timelock's proposer role"),
-        &format!("ConsensusGovernance at {governance} has other code"),
+        &format!("ConsensusDuties at {duties} has other code"),
         "note: the owner has scheduled the operation",
     ];
     assert_contains(&found, &expected);
@@ -170,7 +170,7 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
         let raw = honest.rpc("eth_getRawTransactionByHash", json!([signed["hash"]])).await;
         l1.rpc("eth_sendRawTransactionSync", json!([raw])).await;
     }
-    let unfinished = ["only 19 of 20", "can still act as the owner without delay"];
+    let unfinished = ["only 21 of 22", "can still act as the owner without delay"];
     assert_contains(&team.differences(&l1), &unfinished);
 
     let contracts = &team.network()["contracts"];

@@ -9,7 +9,10 @@ use alloy::{
     providers::Provider as _,
     sol_types::SolCall as _,
 };
-use ande_client::{amount::wei, proposal::BridgeContracts};
+use ande_client::{
+    amount::wei,
+    proposal::{Administered, BridgeContracts},
+};
 use ande_config::NetworkFile;
 use ande_contracts::{
     AndeAttesters, AndeBridge,
@@ -46,6 +49,7 @@ fn address(number: u8) -> Address {
 /// A launched chain with a bridge. The bank is still the owner, and `N.key` has the key numbered N.
 struct Bridged {
     chain: Chain,
+    administered: Administered,
     contracts: BridgeContracts,
 }
 
@@ -66,7 +70,9 @@ impl Bridged {
         let genesis = std::fs::read_to_string(genesis_file(dir)).unwrap();
         network.genesis = RawValue::from_string(genesis).unwrap();
         network.write(&file).unwrap();
-        Self { contracts: BridgeContracts::open(&chain.l1.bank(), bridge).await.unwrap(), chain }
+        let administered =
+            Administered::open(&chain.l1.bank(), chain.l1.consensus, Some(bridge)).await.unwrap();
+        Self { contracts: administered.bridge().unwrap().clone(), administered, chain }
     }
 
     /// Like [`Self::start`], with `owner.key` as the owner.

@@ -80,15 +80,15 @@ async fn a_safe_proposes_and_withdraws() {
 async fn only_an_upgrade_to_the_code_of_this_release_is_recognized() {
     let (it, page) = (Bridged::start().await, Page::read());
     let (chain, bank) = (&it.chain, it.chain.l1.bank());
-    let admin = AndeAdmin::new(*it.contracts.admin.address(), &bank);
+    let admin = AndeAdmin::new(*it.administered.admin.address(), &bank);
     let (mut copies, mut calls) = (Vec::new(), Vec::new());
-    for part in Part::ALL {
+    for part in Part::BRIDGE {
         let copy =
-            RawCallBuilder::new_raw_deploy(&bank, part.creation_code()).deploy().await.unwrap();
-        calls.push(it.contracts.upgrade(part, copy).unwrap());
+            RawCallBuilder::new_raw_deploy(&bank, part.code().initcode()).deploy().await.unwrap();
+        calls.push(it.administered.upgrade(part, copy).unwrap());
         copies.push(copy);
     }
-    let wrong_code = it.contracts.upgrade(Part::Bridge, copies[2]).unwrap();
+    let wrong_code = it.administered.upgrade(Part::Bridge, copies[2]).unwrap();
     let wrong_target = AndeAdmin::Call { target: chain.l1.token, ..calls[0].clone() };
     let longer = Bytes::from([&calls[0].data[..], &[1]].concat());
     let more_data = AndeAdmin::Call { data: longer, ..calls[0].clone() };
@@ -117,11 +117,11 @@ async fn only_an_upgrade_to_the_code_of_this_release_is_recognized() {
 async fn the_validators_replace_an_attester_contract_whose_code_is_broken() {
     let (it, page) = (Bridged::start().await, Page::read());
     let (chain, bank) = (&it.chain, it.chain.l1.bank());
-    let admin = AndeAdmin::new(*it.contracts.admin.address(), &bank);
-    let code = RawCallBuilder::new_raw_deploy(&bank, Part::Attesters.creation_code());
+    let admin = AndeAdmin::new(*it.administered.admin.address(), &bank);
+    let code = RawCallBuilder::new_raw_deploy(&bank, Part::Attesters.code().initcode());
     let (broken, sound) = (chain.l1.coordinator, code.deploy().await.unwrap());
     for (id, code) in [(1, broken), (2, sound)] {
-        let calls = vec![it.contracts.upgrade(Part::Attesters, code).unwrap()];
+        let calls = vec![it.administered.upgrade(Part::Attesters, code).unwrap()];
         admin.propose(calls).send().await.unwrap().get_receipt().await.unwrap();
         assert_eq!(it.proposal()["attesters"].is_null(), code == sound);
         for key in [1, 2] {

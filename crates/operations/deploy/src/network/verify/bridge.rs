@@ -1,5 +1,5 @@
-//! Compares the bridge with the file. The parties may upgrade the bridge and change its committee,
-//! and the owner may change its caps, so only unknown code and other links are differences.
+//! Compares the bridge with the file. The parties may change its committee, and the owner may change
+//! its caps, so only other links and another delay are differences.
 
 use std::collections::BTreeSet;
 
@@ -7,52 +7,19 @@ use alloy::{primitives::Address, providers::DynProvider};
 use ande_client::{
     amount::{format_tokens, format_units},
     owner::date,
-    proposal::Part,
     text::plain,
 };
 use ande_contracts::{
-    AndeAdmin, AndeAttesters,
+    AndeAttesters,
     AndeBridge::{self, AndeBridgeInstance, CapSet},
 };
 use eyre::Result;
 
 use super::findings::Findings;
 use crate::{
-    implementations::{self, Link},
     l1::L1,
     network::{l1_checks::decimals_of, launch::Launch, spec::Bridge},
 };
-
-const RELEASE: &str = concat!("ANDE ", env!("CARGO_PKG_VERSION"));
-
-/// Checks the admin and the implementation of each proxy, and of the token pairs' beacon.
-pub(super) async fn compare_proxies(
-    l1: &L1,
-    launch: &Launch,
-    findings: &mut Findings,
-) -> Result<()> {
-    for part in Part::ALL {
-        let (name, at) = (part.name(), launch.at.of(part));
-        // The comparison of the code names a missing proxy.
-        if !l1.has_code(at).await? {
-            continue;
-        }
-        let Link { implementation, admin } = Link::read(l1, part, at).await?;
-        findings.expect(&format!("the admin of {name}"), &admin, &launch.at.admin);
-        let code = format!("the implementation of {name} is {implementation}");
-        if implementation == implementations::address(part) {
-            findings.implementations.push(format!("{code}, as deployed"));
-        } else if part.is_release_code(&l1.provider, implementation).await? {
-            findings.implementations.push(format!("{code}, an upgrade to the code of {RELEASE}"));
-        } else {
-            findings.differences.push(format!(
-                "{code}, whose code {RELEASE} does not know; `ande network upgrade --dry-run` of a \
-                 later release tells whether it is that release's"
-            ));
-        }
-    }
-    Ok(())
-}
 
 /// Compares the bridge's storage. `caps` are the bridge's events.
 pub(super) async fn compare_state(
@@ -65,8 +32,8 @@ pub(super) async fn compare_state(
     let (at, bridge) = (&launch.at, AndeBridge::new(launch.at.bridge, l1.provider.clone()));
     let state = bridge.state().call().await?;
     for (what, found, expected) in [
-        ("consensus contract", state.consensus, at.consensus),
-        ("coordinator", bridge.coordinator().call().await?, at.coordinator),
+        ("consensus contract", state.consensus, at.core.consensus),
+        ("coordinator", bridge.coordinator().call().await?, at.core.coordinator),
         ("verifier", bridge.verifier().call().await?, at.attesters),
         ("exit contract", bridge.exit().call().await?, at.exit),
         ("token factory", bridge.tokenFactory().call().await?, at.token_factory),
@@ -84,11 +51,6 @@ pub(super) async fn compare_state(
     }
     if bridge.hasEnded().call().await? {
         notes.push("the bridge has ended".to_owned());
-    }
-    let proposal = AndeAdmin::new(at.admin, &l1.provider).openProposal().call().await?.proposal;
-    if proposal.id != 0 {
-        let (id, since) = (proposal.id, date(proposal.proposedAt));
-        notes.push(format!("proposal {id} has been open since {since}; see `ande proposal show`"));
     }
     Ok(())
 }

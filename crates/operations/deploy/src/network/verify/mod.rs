@@ -2,6 +2,7 @@
 
 mod bridge;
 mod findings;
+mod proxies;
 mod state;
 
 use std::{collections::BTreeSet, path::Path};
@@ -105,9 +106,7 @@ pub(super) async fn compare_contracts(
             findings.differences.push(format!("{name} at {address} {fault}"));
         }
     }
-    if launch.spec.bridge.is_some() {
-        bridge::compare_proxies(l1, launch, &mut findings).await?;
-    }
+    proxies::compare(l1, launch, &mut findings).await?;
     let has_same_code = findings.differences.is_empty();
     match state::compare(l1, launch, first_block, &mut findings).await {
         // A contract with other code need not have the functions.

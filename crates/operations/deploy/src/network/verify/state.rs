@@ -7,8 +7,9 @@ use alloy::{
     rpc::types::{Filter, Log},
     sol_types::SolEvent,
 };
-use ande_client::text::plain;
+use ande_client::{owner::date, text::plain};
 use ande_contracts::{
+    AndeAdmin,
     AndeBridge::CapSet,
     AndeConsensus::{self, AllowedSet, ConsensusConfig, ParamUpdated, ParamsEffective},
 };
@@ -32,13 +33,21 @@ pub(super) async fn compare(
     let logs = logs(l1, launch, first_block).await?;
     timelock(l1, launch, &logs, findings).await?;
     consensus(l1, launch, &logs, findings).await?;
-    bridge::compare_state(l1, launch, &events(&logs), findings).await
+    bridge::compare_state(l1, launch, &events(&logs), findings).await?;
+    let admin = AndeAdmin::new(launch.at.core.admin, &l1.provider);
+    let proposal = admin.openProposal().call().await?.proposal;
+    if proposal.id != 0 {
+        let (id, since) = (proposal.id, date(proposal.proposedAt));
+        let note = format!("proposal {id} has been open since {since}; see `ande proposal show`");
+        findings.notes.push(note);
+    }
+    Ok(())
 }
 
 /// Returns the events that name accounts, tokens, operations and pending changes, which the
 /// contracts cannot list.
 async fn logs(l1: &L1, launch: &Launch, first_block: u64) -> Result<Vec<Log>> {
-    let mut contracts = vec![launch.at.timelock, launch.at.consensus];
+    let mut contracts = vec![launch.at.core.timelock, launch.at.core.consensus];
     contracts.extend(launch.spec.bridge.as_ref().map(|_| launch.at.bridge));
     let filter = Filter::new().address(contracts).event_signature(vec![
         CapSet::SIGNATURE_HASH,
@@ -61,7 +70,7 @@ fn events<E: SolEvent>(logs: &[Log]) -> Vec<E> {
 }
 
 async fn timelock(l1: &L1, launch: &Launch, logs: &[Log], findings: &mut Findings) -> Result<()> {
-    let (spec, timelock) = (&launch.spec, AndeTimelock::new(launch.at.timelock, &l1.provider));
+    let (spec, timelock) = (&launch.spec, AndeTimelock::new(launch.at.core.timelock, &l1.provider));
     let deployer = timelock.deployer().call().await?;
     if !deployer.is_zero() {
         findings.differences.push(format!("{deployer} can still act as the owner without delay"));
@@ -71,7 +80,7 @@ async fn timelock(l1: &L1, launch: &Launch, logs: &[Log], findings: &mut Finding
 
     let granted = events::<RoleGranted>(logs);
     for (name, role, holders) in [
-        ("admin", B256::ZERO, vec![launch.at.timelock]),
+        ("admin", B256::ZERO, vec![launch.at.core.timelock]),
         ("proposer", keccak256("PROPOSER_ROLE"), spec.owner.proposers.clone()),
         ("canceller", keccak256("CANCELLER_ROLE"), spec.owner.proposers.clone()),
         ("executor", keccak256("EXECUTOR_ROLE"), executors(spec)),
@@ -97,16 +106,14 @@ async fn timelock(l1: &L1, launch: &Launch, logs: &[Log], findings: &mut Finding
 
 async fn consensus(l1: &L1, launch: &Launch, logs: &[Log], findings: &mut Findings) -> Result<()> {
     let (spec, at) = (&launch.spec, &launch.at);
-    let contract = AndeConsensus::new(at.consensus, &l1.provider);
+    let contract = AndeConsensus::new(at.core.consensus, &l1.provider);
     let part = |name| launch.contracts().find(|it| it.name == name).map(|it| it.address);
     for (what, found, expected) in [
-        ("owner", contract.owner().call().await?, Some(at.timelock)),
+        ("owner", contract.owner().call().await?, Some(at.core.timelock)),
         ("pending owner", contract.pendingOwner().call().await?, None),
         ("guardian", contract.guardian().call().await?, Some(spec.owner.guardian)),
-        ("stake token", contract.stakeToken().call().await?, Some(at.token)),
-        ("coordinator", contract.coordinator().call().await?, Some(at.coordinator)),
-        ("proposed coordinator", contract.pendingCoordinator().call().await?._0, None),
-        ("duties contract", contract.duties().call().await?, part("ConsensusDuties")),
+        ("stake token", contract.stakeToken().call().await?, Some(at.core.token)),
+        ("coordinator", contract.coordinator().call().await?, Some(at.core.coordinator)),
         ("certificate verifier", contract.verifier().call().await?, part("EcdsaQuorumVerifier")),
     ] {
         findings.expect(&format!("the {what}"), &found, &expected.unwrap_or_default());

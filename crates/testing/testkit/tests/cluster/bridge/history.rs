@@ -18,7 +18,7 @@ use rand::{RngExt as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::{Value, json};
 
 use super::{
-    INSIDE, OUTSIDE, addresses, admin, arrived, bridge, deposit, gate,
+    INSIDE, OUTSIDE, addresses, arrived, bridge, deposit, gate,
     invariants::{check_rewards, check_sums, fund_rewards},
     invented::attester_reports,
     mismatches, random,
@@ -37,14 +37,12 @@ enum Fault {
     Halt,
     Strike,
     Reorganisation,
-    Coordinator,
 }
 
 #[tokio::test]
 async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
     let mut random = random()?;
-    let mut faults =
-        [Fault::Escape, Fault::Halt, Fault::Strike, Fault::Reorganisation, Fault::Coordinator];
+    let mut faults = [Fault::Escape, Fault::Halt, Fault::Strike, Fault::Reorganisation];
     faults.shuffle(&mut random);
     // Epochs of half a minute, so that the faults fall into paid ones.
     let heartbeat = Duration::from_millis(700);
@@ -64,7 +62,7 @@ async fn no_fault_changes_what_users_have_by_a_wei() -> Result<()> {
                 ["batches", "--config", "node.toml", "--last", "9999", "--json"].map(str::to_owned);
             let listed = run_program(&cli_binary()?, &words, cluster.node(0)?.dir()).await?;
             let oldest = serde_json::from_str::<Vec<Value>>(&listed)?.pop().wrap_err("no batch")?;
-            ensure!(oldest["index"] == 1, "the batches of the first coordinator are not listed");
+            ensure!(oldest["index"] == 1, "the first batch is not listed");
             restore_one(cluster, 3).await?;
             replace_data(cluster).await?;
             let load = cluster.load(10).await?;
@@ -86,15 +84,6 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
     let (consensus, era) = (contract.address().to_string(), contract.era().call().await?);
     let present =
         AndeSequencerCoordinator::new(contract.coordinator().call().await?, cluster.l1()?);
-    if fault == Fault::Coordinator {
-        let next = AndeSequencerCoordinator::deploy(cluster.l1()?, *contract.address()).await?;
-        send(cluster, &consensus, &["proposeCoordinator(address)", &next.address().to_string()])
-            .await?;
-        // The notice takes 35 days, and a proposal that only the attesters approve takes 14.
-        pass_days(cluster, 20).await?;
-        propose_to_follow(cluster, *next.address()).await?;
-        pass_days(cluster, 15).await?;
-    }
     // Nobody posts: both get into blocks that are in no batch.
     cluster.fund_nodes(0).await?;
     deposit(cluster, random.random()).await?;
@@ -121,11 +110,6 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
         Fault::Reorganisation => {
             cluster.l1()?.raw_request("anvil_reorg".into(), json!([2, []])).await?
         }
-        Fault::Coordinator => {
-            send(cluster, &consensus, &["acceptCoordinator()"]).await?;
-            ensure!(deposit(cluster, 0).await.is_err(), "a deposit went to the old coordinator");
-            send(cluster, &admin(cluster).await?.to_string(), &["execute(uint64)", "1"]).await?;
-        }
     }
     cluster.fund_nodes(100).await?;
     (0..cluster.size()).try_for_each(|node| cluster.restart(node))?;
@@ -144,45 +128,7 @@ async fn suffer(cluster: &mut TestCluster, fault: Fault, random: &mut StdRng) ->
     claim_all(cluster, 0).await
 }
 
-/// Passes days on L1, and waits until a ready record is recent again. Nodes would reject
-/// transactions after 21 days without such a record.
-async fn pass_days(cluster: &TestCluster, days: u32) -> Result<()> {
-    wait_final(cluster, cluster.height().await).await?;
-    let bridge = bridge(cluster)?;
-    let before = bridge.endsAt().call().await?;
-    cluster.pass_on_l1(HOUR * 24 * days).await?;
-    wait_final(cluster, cluster.height().await + 1).await?;
-    // A bridge without a deposit has no end.
-    if before.is_zero() {
-        return Ok(());
-    }
-    let postponed = before + U256::from((HOUR * 24 * days).as_secs());
-    wait_until("new records postpone the end", BUSY, async || {
-        cluster.pass_on_l1(HOUR / 180).await?;
-        Ok((bridge.endsAt().call().await? >= postponed).then_some(()))
-    })
-    .await?;
-    wait_final(cluster, cluster.height().await + 1).await
-}
-
-/// The owner proposes that the bridge uses the next coordinator, and the attester approves.
-async fn propose_to_follow(cluster: &TestCluster, next: Address) -> Result<()> {
-    let (url, attester) = (cluster.cluster().l1_url(), cluster.attester_key(0)?);
-    let data = Bytes::from(AndeBridge::setCoordinatorCall { next }.abi_encode());
-    let calls = format!("[({},{data})]", addresses(cluster)?.bridge);
-    let admin = admin(cluster).await?;
-    send(cluster, &admin.to_string(), &["propose((address,bytes)[])", &calls]).await?;
-    Account::bank(&url)?.send_ether(attester.address(), wei(1)).await?;
-    let attester = Account::new(&url, attester)?;
-    let (attesters, approve) = (1, 1);
-    let admin = AndeAdmin::new(admin, attester.provider());
-    attester
-        .send("vote", admin.vote(1, attesters, approve).into_transaction_request())
-        .await
-        .map(drop)
-}
-
-/// Has a node begin with a state, over an endpoint that has no event of an era, a coordinator or a deposit so far.
+/// Has a node begin with a state, over an endpoint that has no event of an era or a deposit so far.
 async fn begin_without_old_logs(cluster: &mut TestCluster, node: usize) -> Result<Liar> {
     let endpoint = Liar::start(cluster.cluster().l1_url().parse()?).await;
     endpoint.tell(Lie::LogsFrom(cluster.l1()?.get_block_number().await?));

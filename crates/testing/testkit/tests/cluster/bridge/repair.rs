@@ -2,28 +2,30 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
-use alloy::primitives::Address;
+use alloy::{contract::RawCallBuilder, primitives::Address, providers::Provider as _};
 use ande_client::{
     amount::wei,
     deployment::connect,
     owner::Session,
-    proposal::{BridgeContracts, Part, propose},
+    proposal::{Administered, Part, propose},
     sender::Sender,
     wait::wait_until,
 };
-use ande_contracts::{AndeBridge, AndeBridgeProxy};
+use ande_contracts::{AndeBridge, AndeBridgeProxy, IMPLEMENTATION_SLOT};
 use ande_devnet::{Account, BANK_KEY, cli_binary};
+use ande_primitives::{GATE, fees::FUND};
 use ande_signing::keys::{ATTESTER_KEY_FILE, VALIDATOR_KEY_FILE, create_validator_key};
 use ande_testkit::{Plan, TestCluster, run_program};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::{Value, json};
 
-use super::{addresses, round_trip};
+use super::{addresses, arrived, mismatches, round_trip};
 use crate::{devnet::BUSY, eras::HOUR};
 
 #[tokio::test]
 async fn a_withdrawal_outlasts_a_new_key_a_new_committee_and_new_code() -> Result<()> {
-    TestCluster::start(Plan { bridge: true, attesters: 2, ..Plan::default() })
+    let fees = Some(json!([{ "time": 0, "idleIntervalMs": 0 }]));
+    TestCluster::start(Plan { bridge: true, attesters: 2, fees, ..Plan::default() })
         .await?
         .observed(async |cluster| {
             // Both attesters must sign, so only a new committee can record the withdrawal.
@@ -35,7 +37,9 @@ async fn a_withdrawal_outlasts_a_new_key_a_new_committee_and_new_code() -> Resul
             let key = rotate(cluster).await?;
             replace_committee(cluster, &owner, key).await?;
             upgrade(cluster, &owner).await?;
-            round_trip::claim(cluster, 0).await
+            round_trip::claim(cluster, 0).await?;
+            ensure!(mismatches(cluster, 0).await == Some(0), "the upgrade raised the fraud alarm");
+            Ok(())
         })
         .await
 }
@@ -102,20 +106,27 @@ async fn replace_committee(cluster: &TestCluster, owner: &Path, key: Address) ->
     Ok(())
 }
 
-/// `ande network upgrade` skips code that the bridge already has, so the test proposes the copy with
+/// `ande network upgrade` skips code that a contract already has, so the test proposes copies with
 /// the function that the command calls.
 async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
     let (l1, bridge) = (cluster.l1()?, addresses(cluster)?.bridge);
     let copy = *AndeBridge::deploy(&l1).await?.address();
-    let contracts = BridgeContracts::open(&l1, bridge).await?;
-    let call = contracts.upgrade(Part::Bridge, copy).wrap_err("no call")?;
     let (url, consensus) = (cluster.cluster().l1_url(), cluster.cluster().contracts().consensus);
+    let contracts = Administered::open(&l1, consensus, Some(bridge)).await?;
+    let mut calls = Vec::from_iter(contracts.upgrade(Part::Bridge, copy));
+    let (bank, mut copies) = (Account::bank(&cluster.node(0)?.rpc_url())?, Vec::new());
+    for part in [Part::Gate, Part::FeeFund] {
+        let code = RawCallBuilder::new_raw_deploy(bank.provider(), part.code().initcode());
+        let code = code.deploy().await?;
+        calls.extend(contracts.upgrade(part, code));
+        copies.push(code);
+    }
     let deployment = connect(url.parse()?, consensus, None).await?;
     let session = Session::open(deployment, Sender::with_key(BANK_KEY.parse()?)).await?;
-    propose(session.with_bridge(contracts), vec![call]).await?;
+    propose(session.with_admin(contracts), calls).await?;
 
     let attester = cluster.attester(0)?.dir().join(ATTESTER_KEY_FILE);
-    let line = "proposal approve 3";
+    let line = "proposal approve 3 --accept-unrecognized";
     tokio::try_join!(validators(cluster, line), ande(cluster, line, &attester))?;
     cluster.pass_on_l1(2 * 24 * HOUR).await?;
     wait_until("the new committee's record is ready", BUSY, async || {
@@ -128,5 +139,10 @@ async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
     let upgrades = proxy.Upgraded_filter().from_block(0).query().await?;
     let code = upgrades.last().map(|(upgraded, _)| upgraded.implementation);
     ensure!(code == Some(copy), "the bridge runs {code:?}");
+    arrived(cluster).await?;
+    for (proxy, copy) in [GATE, FUND].into_iter().zip(copies) {
+        let code = bank.provider().get_storage_at(proxy, IMPLEMENTATION_SLOT.into()).await?;
+        ensure!(Address::from_word(code.into()) == copy, "{proxy} runs {code:x}");
+    }
     Ok(())
 }
