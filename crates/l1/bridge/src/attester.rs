@@ -265,7 +265,7 @@ impl Attester {
             return Ok(false);
         }
         let (call, at) = (AndeBridge::exitStateCall {}, BlockId::latest());
-        let own = self.call_gate(head, AndeGate::rootInCall { height }).await?;
+        let own = self.node.root_in(height, head).await.map_err(unavailable)?;
         let exit = self.client.call(bridge.address, &call, at).await.map_err(unavailable)?;
         let block = self.block(Height(exit.height)).await?;
         let executed = block.map(|it| Payload::of_block(&it).decode_header());

@@ -134,7 +134,7 @@ impl FraudWatch {
             let (height, recorded) = (record.height, record.root);
             compared.insert((height, recorded));
             if !self.compared.contains(&(height, recorded)) {
-                let own = self.node.call_gate(head, AndeGate::rootInCall { height }).await??;
+                let own = self.node.root_in(height, head).await?;
                 if own != recorded {
                     self.node.alarm.raise(&format!(
                         "forged root {recorded} for block {height}, which has {own}"

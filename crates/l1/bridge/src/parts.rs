@@ -1,14 +1,16 @@
 //! The handles that the bridge's services need from a node.
 
 use alloy::sol_types::SolCall;
-use ande_execution::{CallError, EvmReader};
+use alloy_primitives::B256;
+use ande_contracts::AndeGate;
+use ande_execution::{CallError, EvmReader, Payload};
 use ande_l1::L1View;
-use ande_primitives::Era;
+use ande_primitives::{Era, Height};
 use ande_store::Store;
 use ande_util::telemetry::Metrics;
 use tokio::{sync::watch, task::JoinError};
 
-use crate::fraud_alarm::FraudAlarm;
+use crate::{error::BridgeError, fraud_alarm::FraudAlarm};
 
 /// The dependencies of the services that compare a node's chain with the bridge contract.
 #[derive(Clone, Debug)]
@@ -28,6 +30,19 @@ pub struct BridgeParts {
 }
 
 impl BridgeParts {
+    /// Returns the message root in this chain's block at `height`, which is at most `head`.
+    ///
+    /// The gate is asked only for a pruned block. Its code can be faulty, and a false alarm would
+    /// stop the blocks that bring the repair.
+    pub(crate) async fn root_in(&self, height: u64, head: u64) -> Result<B256, BridgeError> {
+        let commit = self.store.commit_at(Height(height)).await?;
+        if let Some(Ok(header)) = commit.map(|it| Payload::of_block(&it.block).decode_header()) {
+            return Ok(header.mix_hash);
+        }
+        let root = self.call_gate(head, AndeGate::rootInCall { height }).await;
+        Ok(root.map_err(|_| BridgeError::Task("a call of the gate"))??)
+    }
+
     /// Calls the gate contract on the state after block `at`, on a blocking thread.
     pub(crate) async fn call_gate<C: SolCall<Return: Send> + Send + 'static>(
         &self,

@@ -11,7 +11,7 @@ use ande_l1::{
 };
 use ande_store::{Store, StoreError};
 
-use super::{ande::MAX_STORED, args::Args, forced, returned_deposit::returned_as};
+use super::{ande::MAX_STORED, args::Args, forced, returned_deposit::{failed_on_arrival, returned_as}};
 use crate::{
     RpcError,
     chain::receipts_of,
@@ -50,11 +50,16 @@ pub(crate) async fn get_deposit(
         Some(block) => returned_as(&context, number, block.0, latest).await?,
         None => None,
     };
+    // A call of the admin has no sender, and does not wait after a failure.
+    let has_failed = match block_number.filter(|_| from.is_zero()) {
+        Some(block) => failed_on_arrival(&context, number, block.0).await?,
+        None => false,
+    };
     Ok(Some(DepositView {
         message: MessageView { number, from, to, amount, payload },
         entry,
         block_number,
-        delivered: arrived.is_some() && !waits && returned.is_none(),
+        delivered: arrived.is_some() && !waits && !has_failed && returned.is_none(),
         returned_as: returned.map(U64::from),
         tx_hash: arrived.map(|it| it.tx_hash),
         retry: waits.then(|| AndeGate::retryCall { message }.abi_encode().into()),

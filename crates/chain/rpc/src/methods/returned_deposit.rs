@@ -44,3 +44,15 @@ pub(super) async fn returned_as(
     let event = found.logs.first().and_then(|log| SentBack::decode_log_data(log.data()).ok());
     Ok(event.map(|event| event.withdrawal))
 }
+
+/// Returns whether the gate reported a failure when this message arrived in block `arrived_in`.
+pub(super) async fn failed_on_arrival(
+    context: &Context,
+    number: u64,
+    arrived_in: u64,
+) -> Result<bool, RpcError> {
+    let Some(receipts) = context.receipts_if_any(arrived_in).await? else { return Ok(false) };
+    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
+    let mut events = logs.filter(|log| log.address == GATE).flat_map(Received::decode_log);
+    Ok(events.any(|it| it.number == number && !it.delivered))
+}
