@@ -11,7 +11,12 @@ use ande_l1::{
 };
 use ande_store::{Store, StoreError};
 
-use super::{ande::MAX_STORED, args::Args, forced, returned_deposit::{failed_on_arrival, returned_as}};
+use super::{
+    ande::MAX_STORED,
+    args::Args,
+    forced,
+    returned_deposit::{failed_on_arrival, returned_as},
+};
 use crate::{
     RpcError,
     chain::receipts_of,

@@ -2,7 +2,11 @@
 
 use std::{fs, os::unix::fs::PermissionsExt as _, path::Path};
 
-use alloy::{contract::RawCallBuilder, primitives::Address, providers::Provider as _};
+use alloy::{
+    contract::RawCallBuilder,
+    primitives::{Address, Bytes, bytes},
+    providers::Provider as _,
+};
 use ande_client::{
     amount::wei,
     deployment::connect,
@@ -22,6 +26,9 @@ use serde_json::{Value, json};
 use super::{addresses, arrived, mismatches, round_trip};
 use crate::{devnet::BUSY, eras::HOUR};
 
+/// Creates a contract that returns 1 for every call.
+const ALWAYS_ONE: Bytes = bytes!("6760015f5260205ff35f5260086018f3");
+
 #[tokio::test]
 async fn a_withdrawal_outlasts_a_new_key_a_new_committee_and_new_code() -> Result<()> {
     let fees = Some(json!([{ "time": 0, "idleIntervalMs": 0 }]));
@@ -37,6 +44,7 @@ async fn a_withdrawal_outlasts_a_new_key_a_new_committee_and_new_code() -> Resul
             let key = rotate(cluster).await?;
             replace_committee(cluster, &owner, key).await?;
             upgrade(cluster, &owner).await?;
+            repair_the_gate(cluster, &owner).await?;
             round_trip::claim(cluster, 0).await?;
             ensure!(mismatches(cluster, 0).await == Some(0), "the upgrade raised the fraud alarm");
             Ok(())
@@ -106,8 +114,8 @@ async fn replace_committee(cluster: &TestCluster, owner: &Path, key: Address) ->
     Ok(())
 }
 
-/// `ande network upgrade` skips code that a contract already has, so the test proposes copies with
-/// the function that the command calls.
+/// `ande network upgrade` skips code that a contract already has, so the test proposes other code
+/// with the function that the command calls. The gate's new code is faulty.
 async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
     let (l1, bridge) = (cluster.l1()?, addresses(cluster)?.bridge);
     let copy = *AndeBridge::deploy(&l1).await?.address();
@@ -115,8 +123,9 @@ async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
     let contracts = Administered::open(&l1, consensus, Some(bridge)).await?;
     let mut calls = Vec::from_iter(contracts.upgrade(Part::Bridge, copy));
     let (bank, mut copies) = (Account::bank(&cluster.node(0)?.rpc_url())?, Vec::new());
-    for part in [Part::Gate, Part::FeeFund] {
-        let code = RawCallBuilder::new_raw_deploy(bank.provider(), part.code().initcode());
+    for (part, code) in [(Part::Gate, ALWAYS_ONE), (Part::FeeFund, Part::FeeFund.code().initcode())]
+    {
+        let code = RawCallBuilder::new_raw_deploy(bank.provider(), code);
         let code = code.deploy().await?;
         calls.extend(contracts.upgrade(part, code));
         copies.push(code);
@@ -144,5 +153,24 @@ async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
         let code = bank.provider().get_storage_at(proxy, IMPLEMENTATION_SLOT.into()).await?;
         ensure!(Address::from_word(code.into()) == copy, "{proxy} runs {code:x}");
     }
+    Ok(())
+}
+
+/// A node that starts compares the last record again, and the faulty gate must not make it stop.
+async fn repair_the_gate(cluster: &mut TestCluster, owner: &Path) -> Result<()> {
+    cluster.kill(0).await?;
+    cluster.restart(0)?;
+    cluster.wait_in_sync(BUSY).await?;
+    let upgrade = format!("network upgrade --node {}", cluster.node(0)?.rpc_url());
+    let proposed = ande(cluster, &upgrade, owner).await?;
+    ensure!(proposed["replacements"].as_array().map(Vec::len) == Some(2), "{proposed}");
+    let attester = cluster.attester(0)?.dir().join(ATTESTER_KEY_FILE);
+    let line = "proposal approve 4";
+    tokio::try_join!(validators(cluster, line), ande(cluster, line, &attester))?;
+    cluster.pass_on_l1(2 * 24 * HOUR).await?;
+    ande(cluster, "proposal execute 4", owner).await?;
+    arrived(cluster).await?;
+    let left = ande(cluster, &upgrade, owner).await?;
+    ensure!(left["replacements"] == json!([]), "{left}");
     Ok(())
 }
