@@ -13,7 +13,7 @@ import { invalid } from './utils/validate.js'
 
 const MAX_FORCED_BYTES = 32_768
 
-/** The owner can replace the coordinator, so the consensus contract is asked for the current one. */
+/** Older contracts can replace their coordinator, so the consensus contract names the current one. */
 async function currentCoordinator(client: L1Client, chain: AndeChain) {
   const address = await l1Contract(client, consensusAbi, chain, 'consensus').read('coordinator')
   return contractAt(client, sequencerCoordinatorAbi, address)

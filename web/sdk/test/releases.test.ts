@@ -76,6 +76,7 @@ const proposal = {
   proposedAt: BigInt(NOW - DAY),
   validatorsApproved: false,
   attestersApproved: true,
+  notice: 0,
   calls: [{ target: BRIDGE, data: '0x01' }],
 }
 const common = {

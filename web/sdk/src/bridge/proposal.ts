@@ -18,7 +18,7 @@ export type Proposal = {
   dueAt: number | null
   /** The time from which it can no longer be executed. */
   lapsesAt: number
-  /** The calls that the bridge's admin would make. They can move all of the bridge's funds. */
+  /** The calls that the admin would make. They can move the bridge's funds and all stake. */
   calls: readonly { target: Address; data: Hex }[]
 }
 

@@ -12,6 +12,10 @@ export function Risks(): JSX.Element {
         operator's bond pays first, and you pay the rest.
       </li>
       <li>
+        <strong>An upgrade can take the stake</strong> if the chain's contracts are upgradeable. The
+        operator votes on upgrades for you.
+      </li>
+      <li>
         <strong>Rewards are not promised.</strong> Somebody must fund them, and a jailed validator
         earns none.
       </li>
