@@ -12,7 +12,7 @@ use std::{
 
 use alloy_primitives::{Address, B256};
 use ande_contracts::AndeGate;
-use ande_l1::BridgeView;
+use ande_l1::{BridgeView, OpenProposal};
 use ande_primitives::Height;
 use ande_store::ForcedStart;
 use tokio_util::sync::CancellationToken;
@@ -97,8 +97,7 @@ impl FraudWatch {
         metrics.bridge_unreadable.set_flag(view.error.is_some());
         metrics.bridge_strike.set(view.struck_at.filter(|_| is_open).unwrap_or(0));
         metrics.bridge_record_age.set(view.record_age(now).unwrap_or(0));
-        metrics.bridge_proposal.set(view.proposal.map_or(0, |it| it.id));
-        metrics.bridge_proposal_due.set(view.proposal.and_then(|it| it.due_at).unwrap_or(0));
+        OpenProposal::publish(view.proposal, metrics);
         let guard = view.guard.filter(|_| is_open).unwrap_or_default();
         let ends_in = if guard.ends_at == 0 { 0.0 } else { guard.ends_at as f64 - now as f64 };
         metrics.bridge_ends_in.set(ends_in);

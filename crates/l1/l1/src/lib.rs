@@ -51,13 +51,13 @@
 //! [`BlobBundle`] computes the KZG commitments and proofs for EIP-4844 blobs. [`BlobSource`]
 //! fetches blobs from beacon nodes and verifies them against their versioned hashes.
 
+mod admin;
 mod attesters;
 mod backlog;
 mod backoff;
 mod beginning;
 mod blobs;
 mod block;
-mod bridge_admin;
 mod bridge_end;
 mod broadcast;
 mod cached_view;
@@ -97,6 +97,7 @@ mod view;
 mod withdrawal_log;
 mod withdrawal_roots;
 
+pub use admin::{OpenProposal, watch_proposals};
 pub use attesters::{Attestation, AttesterCommittee};
 pub use backlog::ForcedBacklog;
 pub use beginning::read_beginning;
@@ -105,7 +106,6 @@ pub use blobs::{
     staged_until, versioned_hash,
 };
 pub use block::L1Block;
-pub use bridge_admin::OpenProposal;
 pub use bridge_end::BridgeStall;
 pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;

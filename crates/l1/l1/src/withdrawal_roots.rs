@@ -15,7 +15,7 @@ use ande_contracts::{
 use crate::{
     AttesterCommittee, BridgeCapabilities, DeploymentError, L1Client, L1Error, LimitedBridge,
     OpenProposal,
-    bridge_admin::{is_administered_for, read_admin},
+    admin::{is_administered_for, read_admin},
 };
 
 /// Number of records in a full page that the contract returns.

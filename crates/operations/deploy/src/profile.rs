@@ -105,7 +105,7 @@ impl Profile {
 
 #[cfg(test)]
 mod tests {
-    use alloy::{primitives::B256, providers::Provider as _};
+    use alloy::{eips::BlockId, primitives::B256, providers::Provider as _};
     use ande_client::{amount::wei, proposal::Administered};
     use ande_config::Mode;
     use ande_contracts::AndeConsensus;
@@ -162,6 +162,9 @@ mod tests {
             assert_eq!(l1.get_transaction_count(owner.address()).await.unwrap(), sent);
 
             let (consensus, coordinator) = profile.addresses(owner.address());
+            let client = crate::l1::L1::connect(&url).await.unwrap().client;
+            let start = ande_l1::read_beginning(&client, coordinator, BlockId::latest()).await;
+            assert_eq!(start.unwrap().map(|(height, era)| (height.0, era.0)), Some((200, 5)));
             let administered = Administered::find(&l1, consensus, None).await.unwrap();
             assert_eq!(administered.is_some(), profile == Profile::Production);
             if let Some(contracts) = administered {

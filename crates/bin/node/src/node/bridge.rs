@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use ande_batcher::PostedData;
 use ande_bridge::{Attester, AttesterWatch, BridgeParts, FraudAlarm, FraudLog, FraudWatch};
-use ande_l1::L1Client;
+use ande_l1::{L1Client, watch_proposals};
 use ande_rpc::{AttestationSource, Draining};
 use ande_util::failpoint::corrupts;
 
@@ -29,7 +29,12 @@ pub(super) async fn start(
     // The findings of an earlier run also pin a node whose chain has no bridge.
     let findings = FraudLog::new(&config.data_dir, node.era);
     let alarm = FraudAlarm::new(findings, draining, node.freeze.clone(), metrics.clone());
-    let Some(evm) = chain.execution.reader() else { return Ok((None, None)) };
+    let evm = chain.execution.reader();
+    if evm.as_ref().is_none_or(|evm| evm.bridge().is_none()) {
+        let watch = watch_proposals(client.clone(), config.l1.consensus, metrics.clone());
+        services.spawn_until_stop("proposal watch", watch);
+    }
+    let Some(evm) = evm else { return Ok((None, None)) };
     let parts = BridgeParts {
         store: store.clone(),
         era: node.era,

@@ -2,14 +2,16 @@
 
 use alloy::primitives::{Address, Bytes, U256};
 use ande_contracts::{
-    AndeAdmin, AndeAttesters, AndeBridge,
+    ADMIN_SLOT, AndeAdmin, AndeAttesters, AndeBridge,
     AndeBridgeProxy::{self, BridgeCode, BridgeTerms, Committee},
     AndeConsensus, AndeExit,
 };
 use ande_l1::{
     BridgeView, Finality, L1Reader, L1View,
-    test_support::{GENESIS, L2_CHAIN_ID, TestL1},
+    test_support::{GENESIS, L2_CHAIN_ID, TestL1, eventually},
+    watch_proposals,
 };
+use ande_util::telemetry::Metrics;
 
 use crate::reader::{Reader, launched};
 
@@ -107,4 +109,18 @@ async fn a_node_starts_with_broken_implementations_and_sees_their_repair() {
         running.until("the bridge is repaired", |view| view.open_bridge().is_some()).await;
         running.stop().await;
     }
+}
+
+#[tokio::test]
+async fn a_chain_without_a_bridge_publishes_its_open_proposal() {
+    let (l1, _store, _dir) = launched().await;
+    let nobody = AndeAdmin::Committee::default();
+    let admin = AndeAdmin::deploy(l1.bank(), l1.consensus, Address::ZERO, nobody).await.unwrap();
+    l1.rpc("anvil_setStorageAt", (l1.consensus, ADMIN_SLOT, admin.address().into_word())).await;
+    propose(&l1, *admin.address()).await;
+    let metrics = Metrics::new();
+    let watch = tokio::spawn(watch_proposals(l1.client(), l1.consensus, metrics.clone()));
+    let is_published = async || (metrics.bridge_proposal.get() == 1).then_some(());
+    eventually("the proposal is published", is_published).await;
+    watch.abort();
 }

@@ -162,7 +162,10 @@ pub async fn open_proposal(
             .bridge
             .is_some()
             .then_some(proposed_at.saturating_add(UNANIMOUS_DELAY)),
-        due_if_unopposed_at: proposed_at.saturating_add(ABSENCE_DELAY),
+        due_if_unopposed_at: proposed_at.saturating_add(match contracts.bridge {
+            Some(_) => ABSENCE_DELAY,
+            None => UNANIMOUS_DELAY + u64::from(open.proposal.notice),
+        }),
         needs_attesters,
         lapses_at: open.lapsesAt.saturating_to(),
         executable: due_at.is_some_and(|time| time <= now),

@@ -36,8 +36,9 @@ fn without_bridge(spec: &Spec) -> Vec<String> {
             duration(owner.delay)
         ),
         "Proposals: the owner can propose to upgrade the contracts, and so to take all stake. A \
-         proposal takes effect after 14 days if validators with more than two thirds of the stake \
-         approve it. An owner that holds enough stake tokens can become those validators."
+         proposal needs validators with more than two thirds of the stake, which an owner with enough \
+         tokens can become. An upgrade of the coordinator takes 2 days. One of the consensus \
+         contract takes 93 days, so that validators who exit within 3 days are paid first."
             .to_owned(),
         "Imported state: the network has no bridge, and nothing on L1 backs its ether. Users can \
          compare chain.imported_state with the old chain's state root. L1 does not store \

@@ -64,9 +64,8 @@ pub(super) const ALERTS: &[Alert] = &[
             "If `ande doctor` reports a strike, ask the guardian for the reason, and follow the \
              [bridge incident procedure](../chain-owners/bridge-incident.md). Records and deposits \
              resume after `ande bridge lift`. `ande bridge status` shows a pause.",
-            "If it cannot read the bridge after an upgrade, or the bridge does not use the present \
-             coordinator, the owner must [propose a repair](../chain-owners/repair.md). Blocks and \
-             batches continue meanwhile.",
+            "If it cannot read the bridge after an upgrade, the owner must \
+             [propose a repair](../chain-owners/repair.md). Blocks and batches continue meanwhile.",
             "If batches are not being accepted, see AndeBatchLag.",
             "If an attester disagrees, see AndeAttesterDisagrees first.",
             "If no attester can be reached, check the validators' outgoing HTTP connections.",
@@ -150,11 +149,12 @@ pub(super) const ALERTS: &[Alert] = &[
                or max(ande_bridge_verifier_change_timestamp_seconds \
                + ande_bridge_successor_timestamp_seconds) > 0",
         hold: "1m",
-        summary: "the owner has proposed a change of the bridge, which needs your review",
-        meaning: "A proposal can replace the bridge's code or its attesters, and so take all funds. \
-                  It takes effect after 2 days if the validators and the attesters approve, and \
+        summary: "the owner has proposed a change of the contracts, which needs your review",
+        meaning: "A proposal can replace the contracts' code or the attesters, and so take all funds \
+                  and all stake. It takes effect after 2 days if the validators and the attesters approve, and \
                   after 14 days if one of them approves and the other does not oppose. Silence \
-                  therefore counts as absence. The label `proposal` has its number. Without that \
+                  therefore counts as absence. A chain without a bridge has \
+                  [other delays](../explanation/contracts.md#without-a-bridge). The label `proposal` has its number. Without that \
                   label, the owner of a bridge with a daily limit has named a verifier or a \
                   successor, which takes effect after 60 days without a pause.",
         look: &["ande doctor --config node.toml", "ande bridge status --node $RPC --l1-rpc $L1"],
