@@ -8,7 +8,7 @@ import {ProxyBase} from "../governance/AndeProxy.sol";
 import {AndeArrivals} from "./AndeArrivals.sol";
 import {AndeGate} from "./AndeGate.sol";
 import {GateStorage} from "./GateStorage.sol";
-import {ARRIVALS, AlreadyClaimed, COURIER, Message} from "./Message.sol";
+import {ARRIVALS, COURIER, Message} from "./Message.sol";
 
 /// @title AndeGateProxy
 /// @notice The code at the gate's address in a rollup's genesis. It receives the messages from L1, and leaves all else to
@@ -19,15 +19,15 @@ contract AndeGateProxy is GateStorage, ProxyBase {
     ///      EIP-8037.
     uint256 private constant RESERVED_GAS = 160_000;
 
-    /// @notice Receives a message from L1. Only the bridge system account may call. No recipient can make it revert.
+    /// @notice Receives a message from L1. Only the bridge system account may call. No recipient can make it revert,
+    ///         and nothing in the storage, which a faulty `AndeGate` could have corrupted. `arrivedHash` exposes a replay.
     /// @param message The message. If it has no sender, it is a call of `AndeAdmin`, which is made once, as the gate.
     function deliver(Message calldata message) external {
         require(msg.sender == COURIER, Unauthorized(msg.sender));
-        require(message.number >= arrived, AlreadyClaimed(message.number));
         arrived = message.number + 1;
         AndeArrivals(ARRIVALS).append(keccak256(msg.data));
         if (message.from == address(0)) {
-            (bool ok,) = message.to.call{gas: gasleft() - RESERVED_GAS}(message.payload);
+            bool ok = LowLevelCall.callNoReturn(message.to, message.payload);
             emit Received(message.number, address(0), message.to, 0, ok);
             return;
         }

@@ -11,6 +11,6 @@ contract AndeFeesProxy is ProxyBase {
     ///      for such a payment.
     receive() external payable override {
         // slither-disable-next-line tx-origin
-        if (msg.sender == GATE || msg.sender == tx.origin) _fallback();
+        if (msg.sender == GATE || (msg.sender == tx.origin && msg.sender.code.length == 0)) _fallback();
     }
 }

@@ -15,7 +15,8 @@ import {AndeProxy} from "./AndeProxy.sol";
 /// @notice Upgrades a chain's contracts on L1 and on the rollup, replaces the attester committee, and pays out what no proof assigns.
 /// @dev The owner proposes calls. They take effect after 2 days if the validators and the attesters approve, and after 14
 ///      days if one of the two approves and the other does not oppose. No party acts alone. A vote reads only the contract of
-///      the voter's party, so two parties can repair the contract of the third.
+///      the voter's party, so two parties can repair the contract of the third. A chain without a bridge has no
+///      attesters: the validators' approval suffices, after 2 days, or after 93 days for a call of the consensus contract.
 contract AndeAdmin {
     /// @notice The parties that vote on the owner's proposals.
     enum Party {
@@ -41,18 +42,23 @@ contract AndeAdmin {
     /// @param proposedAt The time of the proposal.
     /// @param validatorsApproved Whether more than two thirds of the stake have approved.
     /// @param attestersApproved Whether the attesters' threshold has approved.
-    /// @param calls The calls, which succeed or fail together.
+    /// @param notice Seconds by which the due time and the lapse are postponed, so that stake can leave first.
+    /// @param calls The calls, which succeed or fail together on L1. A call on the rollup runs later, and can fail alone.
     struct Proposal {
         uint64 id;
         uint64 proposedAt;
         bool validatorsApproved;
         bool attestersApproved;
+        uint32 notice;
         Call[] calls;
     }
 
     uint256 private constant UNANIMOUS_DELAY = 2 days;
     /// @dev The time that a party has for its veto before it counts as absent.
     uint256 private constant ABSENCE_DELAY = 14 days;
+    /// @dev Without attesters, an owner that has become the validators decides alone. With the unanimous delay, this outlasts
+    ///      the longest duty and the longest unbonding by 3 days.
+    uint32 private constant STAKE_NOTICE = 91 days;
     uint256 private constant LIFETIME = 30 days;
     uint256 private constant MAX_CALLS = 16;
 
@@ -110,6 +116,7 @@ contract AndeAdmin {
         (proposal.id, proposal.proposedAt) = (id, uint64(block.timestamp));
         for (uint256 i = 0; i < calls.length; ++i) {
             proposal.calls.push(calls[i]);
+            if (!_hasBridge() && calls[i].target == address(CONSENSUS)) proposal.notice = STAKE_NOTICE;
         }
         emit Proposed(id, calls);
     }
@@ -162,6 +169,8 @@ contract AndeAdmin {
             // slither-disable-next-line unused-return
             Address.functionCallWithValue(call.target, call.data, fee);
         }
+        // Nobody could undo an upgrade after which the only voters cannot be counted.
+        if (!_hasBridge()) _tally(id, Party.Validators);
         if (msg.value != 0) Address.sendValue(payable(msg.sender), address(this).balance);
     }
 
@@ -171,7 +180,7 @@ contract AndeAdmin {
     /// @return lapsesAt The time from which it can no longer be executed.
     function openProposal() external view returns (Proposal memory proposal, uint256 dueAt, uint256 lapsesAt) {
         Proposal storage last = _proposals[proposalCount];
-        if (_isOpen(last)) return (last, _dueAt(last), last.proposedAt + LIFETIME);
+        if (_isOpen(last)) return (last, _dueAt(last), _lapsesAt(last));
     }
 
     /// @notice Counts the votes of a party's present members.
@@ -202,9 +211,18 @@ contract AndeAdmin {
         mapping(Party party => bool) storage opposition = opposes[proposal.id];
         if (opposition[Party.Validators] || opposition[Party.Attesters]) return 0;
         (bool byValidators, bool byAttesters) = (proposal.validatorsApproved, proposal.attestersApproved);
-        if (byValidators && byAttesters) return proposal.proposedAt + UNANIMOUS_DELAY;
-        bool isEnough = byAttesters || (byValidators && (address(BRIDGE) == address(0) || _isBridgeCurrent()));
-        return isEnough ? proposal.proposedAt + ABSENCE_DELAY : 0;
+        if (byValidators && (byAttesters || !_hasBridge())) {
+            return proposal.proposedAt + UNANIMOUS_DELAY + proposal.notice;
+        }
+        return byAttesters || (byValidators && _isBridgeCurrent()) ? proposal.proposedAt + ABSENCE_DELAY : 0;
+    }
+
+    function _lapsesAt(Proposal storage proposal) private view returns (uint256) {
+        return proposal.proposedAt + LIFETIME + proposal.notice;
+    }
+
+    function _hasBridge() private view returns (bool) {
+        return address(BRIDGE) != address(0);
     }
 
     /// @dev A broken bridge is not current, and must not make the proposal that repairs it unreadable.
@@ -262,7 +280,7 @@ contract AndeAdmin {
     }
 
     function _isOpen(Proposal storage proposal) private view returns (bool) {
-        return proposal.proposedAt != 0 && block.timestamp < proposal.proposedAt + LIFETIME;
+        return proposal.proposedAt != 0 && block.timestamp < _lapsesAt(proposal);
     }
 
     function _requireOwner() private view {
