@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {SuccessorCoordinator} from "../unit/Governance.t.sol";
+import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {DutiesFixture} from "../utils/DutiesFixture.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title OwnerPowersFuzz
-/// @notice Owner and guardian of a chain with active, leaving and tombstoned validators and a successor that could take
-///         over.
+/// @notice Owner and guardian of a chain with active, leaving and tombstoned validators.
 contract OwnerPowersFuzz is DutiesFixture {
     address private constant GUARDIAN = address(0x6A);
 
@@ -20,13 +19,10 @@ contract OwnerPowersFuzz is DutiesFixture {
         requestExit(1);
         equivocate(0, 1, key(2));
         finishEpoch();
-        SuccessorCoordinator successor = new SuccessorCoordinator(address(consensus));
-        consensus.proposeCoordinator(address(successor));
         requestExit(3);
         finishEpochs(3);
-        successor.follow(coordinator);
         consensus.setGuardian(GUARDIAN);
-        next = address(successor);
+        next = address(new AndeSequencerCoordinator(address(consensus)));
     }
 
     /// R92.
@@ -34,7 +30,7 @@ contract OwnerPowersFuzz is DutiesFixture {
     function testFuzz_A2_ownerTouchesNothing(uint256[6] calldata what, uint256[6] calldata value) external {
         bytes32 before = untouchable();
         for (uint256 i = 0; i < what.length; ++i) {
-            _power(what[i] % 14, value[i]);
+            _power(what[i] % 13, value[i]);
             pass(value[i] % 2 days);
             assertEq(untouchable(), before, "A2");
         }
@@ -50,14 +46,13 @@ contract OwnerPowersFuzz is DutiesFixture {
         if (what == 3) input = abi.encodeCall(consensus.setParam, ("quorum", (3 << 16) | (4 + value % 2)));
         if (what == 4) input = abi.encodeCall(consensus.setAllowed, (account(value % 9), value % 2 == 0));
         if (what == 5) input = abi.encodeCall(consensus.disablePermissioned, ());
-        if (what == 6) input = abi.encodeCall(consensus.proposeCoordinator, (next));
-        if (what == 7) input = abi.encodeCall(consensus.acceptCoordinator, ());
-        if (what == 8) input = abi.encodeCall(consensus.setCoordinator, (next));
-        if (what == 9) input = abi.encodeCall(consensus.setStakeToken, (address(token)));
-        if (what == 10) input = abi.encodeCall(consensus.setVerifier, (next));
-        if (what == 11) input = abi.encodeCall(consensus.configure, (consensus.config()));
-        if (what == 12) input = abi.encodeCall(consensus.unpause, (uint8(value)));
-        if (what == 13) {
+        if (what == 6) input = abi.encodeCall(consensus.setDuties, (next));
+        if (what == 7) input = abi.encodeCall(consensus.setCoordinator, (next));
+        if (what == 8) input = abi.encodeCall(consensus.setStakeToken, (address(token)));
+        if (what == 9) input = abi.encodeCall(consensus.setVerifier, (next));
+        if (what == 10) input = abi.encodeCall(consensus.configure, (consensus.config()));
+        if (what == 11) input = abi.encodeCall(consensus.unpause, (uint8(value)));
+        if (what == 12) {
             input = abi.encodeCall(consensus.pause, (uint8(1 + value % 3)));
             VM.prank(GUARDIAN);
         }

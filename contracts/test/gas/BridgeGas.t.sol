@@ -42,7 +42,7 @@ contract BridgeGasTest is ExitFixture, GasFixture {
         Message memory m = deposit(INSIDE, 1 ether);
         _report("bridge_deposit", 165_000);
         VM.prank(COURIER);
-        gate.deliver(m);
+        gateProxy.deliver(m);
         _report("gate_deliver", 84_000);
         tokenBridge.deposit{value: 0.001 ether}(INSIDE, 1e18);
         _report("bridge_depositToken", 235_000);
@@ -123,7 +123,7 @@ contract GateGasTest is BridgeFixture {
     /// @dev Forge adds the 21,000 gas of a transaction to this, and charges the input.
     uint256 private constant CALL_GAS = 1_000_000 - 21_000;
     /// @dev What `docs/explanation/bridge.md` promises.
-    uint256 private constant RECIPIENT_GAS = 600_000;
+    uint256 private constant RECIPIENT_GAS = 590_000;
     address private constant BURNER = address(0xF005);
 
     function setUp() external {
@@ -137,7 +137,7 @@ contract GateGasTest is BridgeFixture {
             payload[i] = 0xff;
         }
         VM.prank(COURIER);
-        gate.deliver{gas: CALL_GAS}(Message(0, OUTSIDE, to, amount, payload));
+        gateProxy.deliver{gas: CALL_GAS}(Message(0, OUTSIDE, to, amount, payload));
         assertEq(gate.arrived(), 1, "arrived");
     }
 

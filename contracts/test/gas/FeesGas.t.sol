@@ -11,6 +11,14 @@ import {FeesFixture} from "../utils/FeesFixture.sol";
 import {VM} from "../utils/Vm.sol";
 import {GasFixture} from "./GasFixture.sol";
 
+/// @title StipendPayer
+/// @notice Pays with the 2,300 gas of Solidity's `transfer`.
+contract StipendPayer {
+    function pay(address to) external payable returns (bool ok) {
+        (ok,) = to.call{value: msg.value, gas: 0}("");
+    }
+}
+
 /// @title FeesGasTest
 /// @notice Closing calls as whole transactions. The fixture sends them with the gas limits that nodes use.
 /// forge-config: default.isolate = true
@@ -34,6 +42,17 @@ contract FeesGasTest is FeesFixture, GasFixture {
         addTips(1.2 ether);
         closeBlock(closing(PROPOSER, 1 ether, 1 ether));
         _report("fees_close", 70_000);
+    }
+
+    /// R160.
+    function test_gas_transferToTheFund_needsOnlyTheStipend() external {
+        StipendPayer payer = new StipendPayer();
+        assertTrue(payer.pay{value: 7}(address(fees)), "a contract pays COINBASE");
+        VM.deal(address(payer), 10);
+        VM.prank(address(payer), address(payer));
+        assertTrue(payer.pay{value: 10}(address(fees)), "an account with delegated code pays COINBASE");
+        closeBlock(closing(PROPOSER, 0, 0));
+        assertTrue(PROPOSER.balance == 17 && fees.available() == 0, "the proposer gets the payments");
     }
 
     /// R165.

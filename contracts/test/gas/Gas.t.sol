@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {ProductionFixture} from "../utils/ProductionFixture.sol";
 import {VM} from "../utils/Vm.sol";
 import {GasFixture} from "./GasFixture.sol";
 
@@ -15,7 +16,7 @@ contract GasTest is GasFixture {
     uint256 internal constant ENQUEUE_BUDGET = 90_000;
     /// @dev Once there was a forced transaction every batch reads its accumulator, and while one waits its deadline.
     uint256 internal constant QUEUE_USED_BUDGET = 116_000;
-    uint256 internal constant CONSUMING_BUDGET = 145_000;
+    uint256 internal constant CONSUMING_BUDGET = 145_300;
 
     /// R95.
     function test_gas_register() external {
@@ -111,5 +112,20 @@ contract GasTest is GasFixture {
         certify(s, quorum(0));
         submit(s);
         _report(name, CONSUMING_BUDGET);
+    }
+}
+
+/// @title ProxyGasTest
+/// @notice A batch of the production profile, which passes the proxies of the coordinator and of the consensus contract.
+/// forge-config: default.isolate = true
+contract ProxyGasTest is ProductionFixture, GasFixture {
+    /// R95.
+    function test_gas_batchThroughBothProxies() external {
+        deployProduction();
+        addStakes(4, 1000);
+        launchProduction();
+        submitTo(100);
+        submitTo(200);
+        _report("submitBatch_proxied_n4", 126_000);
     }
 }

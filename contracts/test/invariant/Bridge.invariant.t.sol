@@ -32,7 +32,7 @@ contract BridgeHandler is BridgeFixture {
 
     function act(uint256 seed) external {
         seed = uint256(keccak256(abi.encode(seed, clock, queued.length, withdrawals.length)));
-        (uint256 what, uint256 value) = (seed % 25, seed >> 8);
+        (uint256 what, uint256 value) = (seed % 24, seed >> 8);
         VM.warp(clock);
         VM.recordLogs();
         if (what < 4) _deposit(bound(value, 1, 200 ether));
@@ -44,8 +44,7 @@ contract BridgeHandler is BridgeFixture {
         else if (what == 18) _halt();
         else if (what < 22) _endEpoch(uint32(value % 3));
         else if (what == 22) _reward(uint64(value % (consensus.currentEpoch() + 1)));
-        else if (what == 23) join(STAKE + value % STAKE);
-        else if (value % 4 == 0) _replaceCoordinator();
+        else join(STAKE + value % STAKE);
         readLogs();
     }
 
@@ -94,12 +93,6 @@ contract BridgeHandler is BridgeFixture {
         while (_recordedIn.length != 0 && bridge.records(_recordedIn[_recordedIn.length - 1]).length == 0) {
             _recordedIn.pop();
         }
-    }
-
-    function _replaceCoordinator() private {
-        accept(proposeCoordinator());
-        VM.prank(address(admin));
-        bridge.setCoordinator(coordinator);
     }
 
     function _escape() private {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {ConsensusConfig, QuorumCert, QuorumContext, SetMember} from "../../src/consensus/AndeTypes.sol";
-import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
+import {ConsensusConfig, QuorumContext, SetMember} from "../../src/consensus/AndeTypes.sol";
 import {ProductionFixture} from "../utils/ProductionFixture.sol";
 import {VM} from "../utils/Vm.sol";
 
@@ -24,11 +23,7 @@ contract CoalitionHandler is ProductionFixture {
         Equivocate,
         Parameter,
         Open,
-        Pause,
-        Propose,
-        Approve,
-        Accept,
-        Withdraw
+        Pause
     }
 
     uint256 public constant ACTIONS = uint256(type(Action).max) + 1;
@@ -84,8 +79,7 @@ contract CoalitionHandler is ProductionFixture {
         else if (action == Action.Exit || action == Action.Equivocate) _leave(id, action == Action.Equivocate, r);
         else if (action == Action.Parameter) _parameter(r);
         else if (action == Action.Open) asOwner(abi.encodeCall(consensus.disablePermissioned, ()));
-        else if (action == Action.Pause) _pause(uint8(1 + r % 3));
-        else _succession(action);
+        else _pause(uint8(1 + r % 3));
     }
 
     function _begin(uint256 r) private {
@@ -246,25 +240,6 @@ contract CoalitionHandler is ProductionFixture {
     function _pause(uint8 mask) private {
         VM.prank(GUARDIAN);
         consensus.pause(mask);
-    }
-
-    function _succession(Action action) private {
-        (address next,) = consensus.pendingCoordinator();
-        if (action == Action.Propose) {
-            require(next == address(0), "already proposed");
-            asOwner(abi.encodeCall(consensus.proposeCoordinator, (address(newCoordinator()))));
-        } else if (action == Action.Approve) {
-            QuorumCert memory qc;
-            uint64 epoch = consensus.currentEpoch();
-            qc.signers = quorum(epoch);
-            qc.signatures = signatures(epoch, consensus.coordinatorApprovalDigest(next), qc.signers);
-            consensus.approveCoordinator(qc);
-        } else if (action == Action.Accept) {
-            asOwner(abi.encodeCall(consensus.acceptCoordinator, ()));
-            coordinator = IAndeSequencerCoordinator(next);
-        } else {
-            asOwner(abi.encodeCall(consensus.withdrawCoordinator, ()));
-        }
     }
 
     function _draw(uint256 seed, uint256 salt) private pure returns (uint256) {

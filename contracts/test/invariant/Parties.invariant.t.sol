@@ -4,8 +4,10 @@ pragma solidity ^0.8.28;
 import {UpgradeableBeacon} from "@openzeppelin/contracts/proxy/beacon/UpgradeableBeacon.sol";
 import {Math} from "@openzeppelin/contracts/utils/math/Math.sol";
 
+import {GATE, TOKEN_BEACON} from "../../src/bridge/Message.sol";
 import {Record} from "../../src/bridge/RootRecords.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
+import {implementationOf} from "../utils/Genesis.sol";
 import {VM} from "../utils/Vm.sol";
 import {PartiesHandler} from "./PartiesHandler.sol";
 
@@ -117,18 +119,23 @@ contract PartiesInvariants is PartiesHandler {
     }
 
     /// @notice The three parties repair each broken proxy and keep its state, also during a strike and after the end.
-    /// R198, R199, R200.
+    /// R198, R199, R200, R201, R202.
     function invariant_Q6_thePartiesRepairEveryProxy() public {
         resume();
         asGuardian(address(bridge), abi.encodeCall(bridge.strike, (0)));
         if (!isChainLost && !consensus.launched()) relaunch();
-        // The validators cannot approve during a halt, and the attesters cannot vote through their broken contract.
+        // The validators cannot approve during a halt, and no party can vote through its own broken contract.
         uint256 delay = consensus.launched() ? 2 days : 14 days;
         _repair(address(bridge), upgrading(drainCode), upgrading(bridgeCode.bridge), delay);
         _repair(address(bridge.exit()), upgrading(drainCode), upgrading(bridgeCode.exit), delay);
         UpgradeableBeacon beacon = tokenFactory.beacon();
         bytes memory fix = abi.encodeCall(beacon.upgradeTo, (beacon.implementation()));
         _repair(address(beacon), abi.encodeCall(beacon.upgradeTo, (drainCode)), fix, delay);
+        _repair(address(coordinator), upgrading(drainCode), upgrading(implementationOf(address(coordinator))), delay);
+        fix = abi.encodeCall(consensus.setDuties, (consensus.duties()));
+        _repair(address(consensus), abi.encodeCall(consensus.setDuties, (drainCode)), fix, delay);
+        _repair(address(consensus), upgrading(drainCode), upgrading(implementationOf(address(consensus))), 14 days);
+        _repairRollup(delay);
         if (consensus.launched() && bridge.isCurrent()) {
             _repair(address(attesters), upgrading(drainCode), upgrading(bridgeCode.attesters), 14 days);
         }
@@ -260,19 +267,46 @@ contract PartiesInvariants is PartiesHandler {
     }
 
     function _repair(address target, bytes memory fault, bytes memory fix, uint256 delay) private {
-        bytes32 state = _stateOfProxies();
+        (bytes32 state, address duties) = (_stateOfProxies(), consensus.duties());
         assertTrue(tryAs(address(admin), target, fault), "the fault is installed");
         uint64 id = propose(target, fix);
-        castVotes(VALIDATORS, 0, 3, APPROVE);
+        if (target != address(consensus) || implementationOf(target) != drainCode) {
+            castVotes(VALIDATORS, 0, 3, APPROVE);
+        }
         if (target != address(attesters)) castVotes(ATTESTERS, 0, THRESHOLD, APPROVE);
         pass(delay);
         admin.execute(id);
         assertEq(_stateOfProxies(), state, "a repair keeps the state");
+        assertEq(consensus.duties(), duties, "the duties");
+    }
+
+    /// @dev The gate and the tokens are broken together.
+    function _repairRollup(uint256 delay) private {
+        deliver();
+        bytes32 state = _stateOfRollup();
+        UpgradeableBeacon beacon = UpgradeableBeacon(TOKEN_BEACON);
+        AndeAdmin.Call[] memory calls = new AndeAdmin.Call[](2);
+        calls[0] = onRollup(TOKEN_BEACON, abi.encodeCall(beacon.upgradeTo, (beacon.implementation())));
+        calls[1] = onRollup(GATE, upgrading(implementationOf(GATE)));
+        assertTrue(tryAs(GATE, TOKEN_BEACON, abi.encodeCall(beacon.upgradeTo, (drainCode))), "the tokens are broken");
+        assertTrue(tryAs(GATE, GATE, upgrading(drainCode)), "the gate is broken");
+        uint64 id = admin.propose(calls);
+        castVotes(VALIDATORS, 0, 3, APPROVE);
+        castVotes(ATTESTERS, 0, THRESHOLD, APPROVE);
+        pass(delay);
+        assertTrue(executeWith(id, 1 ether), "the repair is queued");
+        deliver();
+        assertEq(_stateOfRollup(), state, "a repair keeps the rollup's state");
+        assertEq(gateProxy.arrivedHash(), bridge.sentHash(bridge.sent()), "the attesters accept the repair");
+    }
+
+    function _stateOfRollup() private view returns (bytes32) {
+        return keccak256(abi.encode(GATE.balance, gate.root(), gate.undelivered(), tokenGate.totalSupply()));
     }
 
     function _stateOfProxies() private view returns (bytes32 hash) {
         hash = keccak256(abi.encode(address(bridge).balance, bridge.sentHash(bridge.sent()), bridge.endsAt()));
-        hash = keccak256(abi.encode(hash, bridge.struckAt(), bridge.hasEnded(), bridge.otherChainId()));
+        hash = keccak256(abi.encode(hash, bridge.struckAt(), bridge.hasEnded(), bridge.otherChainId(), stateOfChain()));
         return keccak256(abi.encode(hash, bridge.exit().stateRoot(), tokenBridge.tokenGate(), attesters.committee()));
     }
 

@@ -2,26 +2,22 @@
 pragma solidity ^0.8.28;
 
 import {Committee} from "../../src/bridge/AndeAttesters.sol";
-import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
-import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
-import {AndeToken} from "../../src/token/AndeToken.sol";
-import {ExitFixture} from "../utils/ExitFixture.sol";
+import {RepairFixture} from "../utils/RepairFixture.sol";
 import {RollupState} from "../utils/RollupState.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title PartiesFixture
 /// @notice A production chain with four validators and a bridge with 5 of 7 attesters, and the steps that its parties take.
 /// @dev This contract is the owner. It skips the timelock's delay, except where a property counts the days of a repair.
-abstract contract PartiesFixture is ExitFixture {
-    uint256 internal constant TIMELOCK = 2 days;
+abstract contract PartiesFixture is RepairFixture {
     uint256 internal constant SEATS = 7;
     uint256 internal constant THRESHOLD = 5;
 
     /// @dev The batches of the real chain, and the index in this list after the last one that was recorded.
     Headers[] internal batches;
     uint256 internal nextBatchToRecord;
-    /// @dev Whether L1 has accepted a forged batch or a hostile coordinator. The real chain is never posted again.
+    /// @dev Whether L1 has accepted a forged batch. The real chain is never posted again.
     bool internal isChainLost;
 
     /// @dev The L1 times of events, measured independently of the contracts.
@@ -42,32 +38,12 @@ abstract contract PartiesFixture is ExitFixture {
     bytes32 private _lastStateKey;
     uint256 private _keysUsed;
 
-    /// @notice The production profile asks its owner for this.
-    function getMinDelay() external pure returns (uint256) {
-        return TIMELOCK;
-    }
-
     function deployParties() internal {
-        setTime(clock);
-        token = new AndeToken(address(this), 0);
-        consensus = IAndeConsensus(address(new AndeConsensusMainnet(address(token), address(this))));
-        deployCoordinator();
-        admitValidators(1);
-        consensus.launch();
-        submitTo(1);
-        addBridge();
+        deployChain();
         deployTokenPair();
         Committee memory members = freshCommittee();
         VM.prank(address(admin));
         attesters.setCommittee(members);
-    }
-
-    /// @notice Registers four validators, with ids from `first`.
-    function admitValidators(uint256 first) internal {
-        for (uint256 i = first; i < first + 4; ++i) {
-            consensus.setAllowed(account(i), true);
-            register(i, STAKE);
-        }
     }
 
     function freshAttester() internal returns (address) {

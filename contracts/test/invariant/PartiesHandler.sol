@@ -4,10 +4,10 @@ pragma solidity ^0.8.28;
 import {Address} from "@openzeppelin/contracts/utils/Address.sol";
 
 import {AndeExit} from "../../src/bridge/AndeExit.sol";
-import {Message} from "../../src/bridge/Message.sol";
+import {GATE, Message} from "../../src/bridge/Message.sol";
 import {TokenTransfer} from "../../src/bridge/TokenTransfer.sol";
 import {ProxyBase} from "../../src/governance/AndeProxy.sol";
-import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
+import {implementationOf} from "../utils/Genesis.sol";
 import {HoldersFixture} from "./HoldersFixture.sol";
 
 address constant THIEF = address(0x666);
@@ -47,7 +47,6 @@ abstract contract PartiesHandler is HoldersFixture {
     uint256 internal latestEnd;
     address internal drainCode;
 
-    HostileCoordinator private _ownersCoordinator;
     bool private _isCast;
     /// @dev When the owner began to replace the guardian, or 0.
     uint256 private _guardianDismissedAt;
@@ -56,7 +55,7 @@ abstract contract PartiesHandler is HoldersFixture {
     function startHistory() internal {
         deployParties();
         addHolders();
-        (drainCode, _ownersCoordinator) = (address(new Drain()), new HostileCoordinator());
+        drainCode = address(new Drain());
         resume();
         firstDepositAt = clock;
         for (uint256 who = 0; who < POOL; ++who) {
@@ -151,7 +150,8 @@ abstract contract PartiesHandler is HoldersFixture {
         } else if (what == 2 && gone != THE_GUARDIAN) {
             asGuardian(address(bridge), abi.encodeCall(bridge.strike, (0)));
         } else if (what == 3 && _isHonest(THE_OWNER)) {
-            _propose(address(bridge), upgrading(bridgeCode.bridge));
+            address proxy = [address(bridge), address(consensus), address(coordinator)][seat % 3];
+            _propose(proxy, upgrading(implementationOf(proxy)));
             if (gone != THE_VALIDATORS) castVotes(VALIDATORS, 0, 3, _isHonest(THE_VALIDATORS) ? APPROVE : VETO);
             if (gone != THE_ATTESTERS) castVotes(ATTESTERS, 0, THRESHOLD, _isHonest(THE_ATTESTERS) ? APPROVE : VETO);
         }
@@ -167,7 +167,7 @@ abstract contract PartiesHandler is HoldersFixture {
     /// @notice The strangers and each hostile party take one random step.
     function attack(uint256 value) internal {
         _strangers(value);
-        if (hostile & THE_OWNER != 0) _owner(value >> 32);
+        if (hostile & THE_OWNER != 0) _owner();
         // The owner appoints the guardian.
         if (hostile & (THE_OWNER | THE_GUARDIAN) != 0) _guardian(value >> 64);
         if (hostile & THE_VALIDATORS != 0) _validators(value >> 96);
@@ -185,7 +185,7 @@ abstract contract PartiesHandler is HoldersFixture {
     function assertNothingIsStolen() internal view {
         assertEq(THIEF.balance, 0, "stolen ether");
         assertEq(token.balanceOf(THIEF), 0, "stolen tokens");
-        assertTrue(address(bridge.coordinator()) == address(coordinator), "the bridge keeps its coordinator");
+        assertEq(token.balanceOf(address(consensus)), consensus.bonded() + consensus.sinkOwed(), "stolen stake");
     }
 
     function _strangers(uint256 value) private {
@@ -208,22 +208,13 @@ abstract contract PartiesHandler is HoldersFixture {
         tryAs(sender, address(bridge), abi.encodeCall(bridge.release, (THIEF, 1)));
         tryAs(sender, address(tokenBridge), abi.encodeCall(tokenBridge.release, (THIEF, 1)));
         tryAs(sender, address(bridge.exit()), _refunding());
+        bool ok = tryAs(sender, address(consensus), _draining()) || tryAs(sender, address(coordinator), _draining());
+        ok = ok || tryAs(sender, address(consensus), abi.encodeCall(consensus.setDuties, (drainCode)));
+        assertTrue(!ok && !tryAs(sender, GATE, _draining()), "an upgrade without a proposal");
     }
 
-    function _owner(uint256 value) private {
+    function _owner() private {
         _stealDirectly(address(this));
-        if (value % 16 == 0) {
-            (Headers memory h,) = headersOf(_theft(value >> 8).leaf(), "forged");
-            _ownersCoordinator.vouch(h.batch.batchIndex, h.roots.batchHash);
-            installCoordinator(address(_ownersCoordinator));
-            isChainLost = true;
-            tryAs(
-                address(this),
-                address(bridge),
-                abi.encodeWithSelector(bridge.setCoordinator.selector, _ownersCoordinator)
-            );
-            _recordForged(h);
-        }
         // A new proposal would restart the delay of the open one.
         if (clock < proposedAt + 15 days) return;
         if (bridge.hasEnded()) _propose(address(bridge.exit()), _refunding());

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
+import {Ownable} from "@openzeppelin/contracts/access/Ownable.sol";
+
 import {Deploy} from "../../script/Deploy.s.sol";
-import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
 import {ParamOutOfBounds} from "../../src/consensus/AndeErrors.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusConfig, ScheduleMode} from "../../src/consensus/AndeTypes.sol";
 import {ConsensusDuties} from "../../src/consensus/ConsensusDuties.sol";
 import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
@@ -40,7 +40,7 @@ contract DeploymentTest is TimelockFixture {
         executeAfterDelay(configure);
         assertEq(consensus.config().l2ChainId, L2, "configured");
 
-        coordinator = IAndeSequencerCoordinator(address(new AndeSequencerCoordinator(address(consensus))));
+        coordinator = newCoordinator();
         bytes[] memory bind = new bytes[](6);
         bind[0] = abi.encodeCall(consensus.setCoordinator, (address(coordinator)));
         bind[1] = abi.encodeCall(consensus.setGuardian, (GUARDIAN));
@@ -68,7 +68,7 @@ contract DeploymentTest is TimelockFixture {
     /// R28.
     function test_mainnet_deployerHasNoRole() external {
         deployBehindTimelock(48 hours, ANYONE);
-        assertEq(AndeConsensusMainnet(address(consensus)).owner(), address(timelock), "owner");
+        assertEq(Ownable(address(consensus)).owner(), address(timelock), "owner");
         assertEq(timelock.getMinDelay(), 48 hours, "delay");
         address[3] memory others = [DEPLOYER, address(this), tx.origin];
         for (uint256 i = 0; i < others.length; ++i) {

@@ -4,24 +4,14 @@ pragma solidity ^0.8.28;
 import {InteroperableAddress} from "@openzeppelin/contracts/utils/draft-InteroperableAddress.sol";
 import {AndeBridge} from "../../src/bridge/AndeBridge.sol";
 import {AndeGate} from "../../src/bridge/AndeGate.sol";
-import {
-    AlreadyClaimed,
-    BadMessage,
-    COURIER,
-    CapReached,
-    GATE,
-    Message,
-    NotDelivered,
-    UnknownRoot
-} from "../../src/bridge/Message.sol";
+import {BadMessage, COURIER, CapReached, GATE, Message, NotDelivered} from "../../src/bridge/Message.sol";
 import {CoordinatorMismatch, FeeTooLow, NotLaunched, Unauthorized} from "../../src/consensus/AndeErrors.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
+import {BridgeFixture} from "../utils/BridgeFixture.sol";
 import {HostileCoordinator} from "../utils/HostileCoordinator.sol";
-import {ProposalFixture} from "../utils/ProposalFixture.sol";
 import {Recipient} from "../utils/Recipient.sol";
 import {VM} from "../utils/Vm.sol";
 
-contract DepositsTest is ProposalFixture {
+contract DepositsTest is BridgeFixture {
     function setUp() external {
         deployBridge();
     }
@@ -36,18 +26,18 @@ contract DepositsTest is ProposalFixture {
     function test_deposit_arrivesToTheWeiAndOnce() external {
         Message memory m = deposit(INSIDE, 1 ether + 1);
         VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, address(this)));
-        gate.deliver(m);
+        gateProxy.deliver(m);
         VM.expectRevert(abi.encodeWithSelector(Unauthorized.selector, address(this)));
         gate.hand(m);
         deliver();
         assertEq(INSIDE.balance, 1 ether + 1, "arrived");
         assertEq(address(bridge).balance, 1 ether + 1, "held");
-        assertEq(gate.arrivedHash(), keccak256(abi.encode(0, keccak256(queued[0]))), "what nodes compare");
-        VM.prank(COURIER);
-        VM.expectRevert(abi.encodeWithSelector(AlreadyClaimed.selector, 0));
-        gate.deliver(m);
+        assertEq(gateProxy.arrivedHash(), keccak256(abi.encode(0, keccak256(queued[0]))), "what nodes compare");
         VM.expectRevert(NotDelivered.selector);
         gate.retry(m);
+        VM.prank(COURIER);
+        gateProxy.deliver(m);
+        assertTrue(gateProxy.arrivedHash() != bridge.sentHash(gate.arrived()), "a replay shows");
     }
 
     /// R111.
@@ -107,7 +97,7 @@ contract DepositsTest is ProposalFixture {
         VM.expectEmit(true, true, true, true, GATE);
         emit AndeGate.SentBack(m.number, 0);
         VM.prank(COURIER);
-        gate.deliver{gas: COURIER_GAS}(m);
+        gateProxy.deliver{gas: COURIER_GAS}(m);
         assertTrue(gate.undelivered() == 0 && gate.waiting(0) == 0, "nothing waits");
         assertEq(GATE.balance, RESERVE, "no ether came into circulation");
         VM.etch(INSIDE, "");
@@ -176,7 +166,7 @@ contract DepositsTest is ProposalFixture {
         deliver();
         assertEq(address(to).balance + gate.undelivered() + gate.sent() - earlier, 1, "paid, waiting or sent back");
         assertEq(to.acted(), address(to).balance, "only a recipient that is paid has acted");
-        assertEq(gate.arrivedHash(), bridge.sentHash(2), "arrived");
+        assertEq(gateProxy.arrivedHash(), bridge.sentHash(2), "arrived");
     }
 
     /// R113.
@@ -197,53 +187,20 @@ contract DepositsTest is ProposalFixture {
         deposit(INSIDE, 1 ether);
         _send(INSIDE, "data");
         deliver();
-        assertEq(bridge.sentHash(2), gate.arrivedHash(), "the same messages");
+        assertEq(bridge.sentHash(2), gateProxy.arrivedHash(), "the same messages");
         deposit(INSIDE, 1 ether);
         VM.prank(COURIER);
-        gate.deliver(Message(2, address(this), USER, 1 ether, ""));
-        assertTrue(bridge.sentHash(3) != gate.arrivedHash(), "an invented message");
+        gateProxy.deliver(Message(2, address(this), USER, 1 ether, ""));
+        assertTrue(bridge.sentHash(3) != gateProxy.arrivedHash(), "an invented message");
     }
 
     /// R158.
     function test_hostileCoordinator_cannotTakeADepositAsItsFee() external {
         HostileCoordinator hostile = new HostileCoordinator();
         installCoordinator(address(hostile));
-        followCoordinator();
+        addBridge();
         hostile.setFee(1 ether - 1);
         bridge.deposit{value: 1 ether}(INSIDE);
         assertEq(address(hostile).balance, 0.01 ether, "the highest fee");
-    }
-
-    /// R158.
-    function test_replacedCoordinator_isFollowedOnlyByAProposal() external {
-        AndeSequencerCoordinator next = proposeCoordinator();
-        bytes memory following = abi.encodeCall(bridge.setCoordinator, (next));
-        assertEq(errorAs(address(admin), address(bridge), following), CoordinatorMismatch.selector, "only proposed");
-        accept(next);
-        Headers memory h = attest(post("root"));
-        assertEq(refusal(recording(h)), UnknownRoot.selector, "a new batch");
-        VM.expectRevert();
-        bridge.deposit{value: 1 ether}(INSIDE);
-        assertEq(refusal(following), Unauthorized.selector, "the owner alone");
-
-        enact(propose(address(bridge), following));
-        assertEq(address(bridge.coordinator()), address(next), "followed");
-        assertEq(refusal(recording(h)), 0, "the new batch");
-        deposit(INSIDE, 1 ether);
-        assertEq(post(0).batch.forcedUpTo, 1, "a deposit in the new queue");
-    }
-
-    /// R98.
-    function test_entriesAtAProposedCoordinator_cannotReplaceDeposits() external {
-        deposit(INSIDE, 1 ether);
-        bytes32 acc = accBefore(1);
-        AndeSequencerCoordinator next = proposeCoordinator();
-        (bool taken,) = address(next).call{value: 1 ether}(abi.encodeCall(next.enqueueForced, ("instead")));
-        accept(next);
-        followCoordinator();
-        assertEq(accBefore(1), acc, "the deposit still waits");
-        assertTrue(!taken, "refused");
-        deposit(INSIDE, 1 ether);
-        assertEq(post(0).batch.forcedUpTo, 2, "both consumed");
     }
 }

@@ -16,7 +16,6 @@ import {
 } from "../../src/consensus/AndeErrors.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusConfig, ScheduleMode, SetInfo, SetMember} from "../../src/consensus/AndeTypes.sol";
-import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
 import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {AndeToken} from "../../src/token/AndeToken.sol";
 import {EcdsaQuorumVerifier} from "../../src/verifiers/EcdsaQuorumVerifier.sol";
@@ -525,7 +524,7 @@ contract EpochsTest is ConsensusFixture {
         address empty = address(new CoordinatorWithoutDuties(coordinator));
         deploy();
         CoordinatorWithoutDuties(empty).follow(address(consensus), consensus.genesisBatchHash());
-        VM.expectRevert(abi.encodeWithSelector(CoordinatorMismatch.selector, empty));
+        VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("duties"), 1, type(uint160).max));
         consensus.setCoordinator(empty);
         assertEq(consensus.coordinator(), address(0), "none");
     }

@@ -2,6 +2,7 @@
 pragma solidity ^0.8.28;
 
 import {AndeGate} from "../../src/bridge/AndeGate.sol";
+import {AndeGateProxy} from "../../src/bridge/AndeGateProxy.sol";
 import {COURIER, GATE, Message} from "../../src/bridge/Message.sol";
 import {Unauthorized} from "../../src/consensus/AndeErrors.sol";
 import {AndeFees} from "../../src/fees/AndeFees.sol";
@@ -114,7 +115,7 @@ contract FeesTest is FeesFixture {
         fees.fund{value: 1}();
         VM.deal(GATE, 10);
         VM.prank(COURIER);
-        AndeGate(GATE).deliver(Message(0, SPONSOR, address(fees), 10, ""));
+        AndeGateProxy(payable(GATE)).deliver(Message(0, SPONSOR, address(fees), 10, ""));
         _transfer(SPONSOR, SPONSOR, 100);
         closeBlock(closing(PROPOSER, 0, 0));
         assertEq(fees.available(), 111, "available");

@@ -6,22 +6,19 @@ import {TimelockController} from "@openzeppelin/contracts/governance/TimelockCon
 
 import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
 import {CoordinatorMismatch, NotAllowed, ParamOutOfBounds} from "../../src/consensus/AndeErrors.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusConfig, ScheduleMode} from "../../src/consensus/AndeTypes.sol";
-import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
-import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {AndeToken} from "../../src/token/AndeToken.sol";
-import {DutiesFixture} from "../utils/DutiesFixture.sol";
+import {ProxyFixture} from "../utils/ProxyFixture.sol";
 import {VM} from "../utils/Vm.sol";
 
-contract MainnetTest is DutiesFixture {
+contract MainnetTest is ProxyFixture {
     TimelockController private timelock;
 
     function setUp() external {
         setTime(clock);
         timelock = _timelock(48 hours);
         token = new AndeToken(address(this), 0);
-        consensus = IAndeConsensus(address(new AndeConsensusMainnet(address(token), address(timelock))));
+        deployMainnet(address(timelock));
     }
 
     function _timelock(uint256 delay) private returns (TimelockController) {
@@ -39,7 +36,7 @@ contract MainnetTest is DutiesFixture {
     }
 
     function _link() private {
-        coordinator = IAndeSequencerCoordinator(address(new AndeSequencerCoordinator(address(consensus))));
+        coordinator = newCoordinator();
         _asOwner(abi.encodeCall(consensus.setCoordinator, (address(coordinator))));
     }
 
@@ -55,22 +52,23 @@ contract MainnetTest is DutiesFixture {
         assertEq(c.haltTimeout, 5 days, "halt");
         assertEq(c.correlationFactor, 3, "correlation");
         assertEq(consensus.stakeToken(), address(token), "token");
-        assertEq(AndeConsensusMainnet(address(consensus)).owner(), address(timelock), "owner");
+        assertEq(Ownable(address(consensus)).owner(), address(timelock), "owner");
     }
 
     /// R28.
     function test_mainnet_ownerMustBeATimelock() external {
+        (address code, address duties) = (newConsensusCode(), consensus.duties());
         VM.expectRevert();
-        new AndeConsensusMainnet(address(token), RELAY);
+        new AndeConsensusMainnet(address(token), RELAY, proxyAdmin, code, duties);
         VM.expectRevert();
-        new AndeConsensusMainnet(address(token), address(token));
+        new AndeConsensusMainnet(address(token), address(token), proxyAdmin, code, duties);
         address quick = address(_timelock(48 hours - 1));
         VM.expectRevert(
             abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("timelock"), 48 hours, type(uint256).max)
         );
-        new AndeConsensusMainnet(address(token), quick);
+        new AndeConsensusMainnet(address(token), quick, proxyAdmin, code, duties);
         VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("stakeToken"), 1, type(uint160).max));
-        new AndeConsensusMainnet(RELAY, address(timelock));
+        new AndeConsensusMainnet(RELAY, address(timelock), proxyAdmin, code, duties);
     }
 
     /// R28.
@@ -80,7 +78,7 @@ contract MainnetTest is DutiesFixture {
     }
 
     /// R28.
-    function test_mainnet_noStakeBeforeTheCodeThatPaysItOut() external {
+    function test_mainnet_noStakeBeforeTheCoordinator() external {
         _asOwner(abi.encodeCall(consensus.setAllowed, (account(1), true)));
         address owner = account(1);
         fund(owner, STAKE);

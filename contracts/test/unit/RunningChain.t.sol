@@ -12,8 +12,7 @@ import {
     StaleTerm,
     WrongEra
 } from "../../src/consensus/AndeErrors.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
-import {BatchTip, ConsensusConfig, QuorumCert} from "../../src/consensus/AndeTypes.sol";
+import {BatchTip, QuorumCert} from "../../src/consensus/AndeTypes.sol";
 import {RunningChainCoordinator} from "../../src/consensus/RunningChainCoordinator.sol";
 import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
 import {IAndeConsensusEvents} from "../../src/interfaces/IAndeConsensusEvents.sol";
@@ -269,37 +268,12 @@ contract RunningChainTest is RunningChainFixture {
         submitTo(10);
     }
 
-    /// R91, R107.
-    /// @notice Nodes ask the present coordinator where the chain began, so a later one must say the same.
-    function test_successor_beganAlike() external {
-        _launch();
-        submitTo(FIRST);
-        address[3] memory others = [
-            address(new AndeSequencerCoordinator(address(consensus))),
-            address(new RunningChainCoordinator(address(consensus), FIRST + 600, ERA)),
-            address(new RunningChainCoordinator(address(consensus), FIRST, ERA + 1))
-        ];
-        for (uint256 i = 0; i < others.length; ++i) {
-            consensus.proposeCoordinator(others[i]);
-            pass(60 days);
-            VM.expectRevert(abi.encodeWithSelector(CoordinatorMismatch.selector, others[i]));
-            consensus.acceptCoordinator();
-        }
-        RunningChainCoordinator next = new RunningChainCoordinator(address(consensus), FIRST, ERA);
-        consensus.proposeCoordinator(address(next));
-        pass(60 days);
-        consensus.acceptCoordinator();
-        coordinator = next;
-        submitTo(FIRST + 10);
-        assertEq(coordinator.tip().batchIndex, 2, "goes on");
-    }
-
     /// R106, R107.
     function test_script_ofARunningChain() external {
         Deploy script = new Deploy();
         (address deployed, address linked,) = script.deploy(keccak256("genesis"), FIRST, ERA);
-        assertEq(RunningChainCoordinator(payable(linked)).firstHeight(), FIRST, "height");
-        assertEq(RunningChainCoordinator(payable(linked)).firstEra(), ERA, "era");
+        assertEq(RunningChainCoordinator(linked).firstHeight(), FIRST, "height");
+        assertEq(RunningChainCoordinator(linked).firstEra(), ERA, "era");
         assertEq(IAndeConsensus(deployed).era(), ERA, "bound");
         VM.expectRevert(Parts.FirstHeightMissing.selector);
         script.deploy(keccak256("genesis"), 0, ERA);

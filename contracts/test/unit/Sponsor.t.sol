@@ -4,7 +4,6 @@ pragma solidity ^0.8.28;
 import {Ownable2Step} from "@openzeppelin/contracts/access/Ownable2Step.sol";
 
 import {ParamOutOfBounds, Unauthorized} from "../../src/consensus/AndeErrors.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {AndeSponsor, SponsorTerms} from "../../src/sponsor/AndeSponsor.sol";
 import {DelayProof, DelayProofs} from "../../src/sponsor/DelayProofs.sol";
 import {SponsorFixture} from "../utils/SponsorFixture.sol";
@@ -60,17 +59,6 @@ contract SponsorTest is SponsorFixture {
         Delay memory d = delayOf(7);
         d.acceptedAtMs += 1;
         _rejects(prove(d), 0, abi.encodeWithSelector(DelayProofs.Premature.selector, 0));
-    }
-
-    /// R189.
-    function test_force_usesTheCurrentCoordinator() external {
-        AndeSequencerCoordinator next = new AndeSequencerCoordinator(address(consensus));
-        consensus.proposeCoordinator(address(next));
-        (, uint256 readyAt) = consensus.pendingCoordinator();
-        setTime(readyAt);
-        consensus.acceptCoordinator();
-        force(proofOf(7), 0);
-        assertEq(next.forcedEntry(0).fee, FEE, "queued at the successor");
     }
 
     /// R190.

@@ -16,6 +16,7 @@ import {Administered} from "../../src/governance/Administered.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {ProxyBase} from "../../src/governance/AndeProxy.sol";
 import {ExitFixture} from "../utils/ExitFixture.sol";
+import {implementationOf} from "../utils/Genesis.sol";
 import {VM} from "../utils/Vm.sol";
 
 /// @title NextBridge
@@ -33,7 +34,6 @@ contract NextBridge is AndeBridge {
 contract UpgradesTest is ExitFixture {
     /// @dev An implementation that reverts every call.
     address private constant BROKEN = address(0xBAD);
-    bytes32 private constant IMPLEMENTATION_SLOT = bytes32(uint256(keccak256("eip1967.proxy.implementation")) - 1);
 
     UpgradeableBeacon private beacon;
     /// @dev The bridge, the attesters and the exit contract.
@@ -75,7 +75,7 @@ contract UpgradesTest is ExitFixture {
         calls[3] = AndeAdmin.Call(address(beacon), abi.encodeCall(beacon.upgradeTo, (code[3])));
         enact(admin.propose(calls));
         for (uint256 i = 0; i < 3; ++i) {
-            assertEq(uint256(VM.load(proxies[i], IMPLEMENTATION_SLOT)), uint160(code[i]), "a proxy's code");
+            assertEq(implementationOf(proxies[i]), code[i], "a proxy's code");
         }
         assertEq(beacon.implementation(), code[3], "the pairs' code");
     }

@@ -121,13 +121,13 @@ contract WithdrawalsTest is BridgeFixture {
     }
 
     /// R117.
-    function test_claim_onceAcrossAHaltAndAReplacedCoordinator() external {
+    function test_claim_onceAcrossAHalt() external {
         withdraw(OUTSIDE, 1 ether);
         withdraw(OUTSIDE, 2 ether);
         uint64 index = settle();
         claim(0, index);
         post(gate.root());
-        accept(proposeCoordinator());
+        pass(DAY);
         consensus.declareHalt();
         assertEq(refusal(claiming(0, index)), AlreadyClaimed.selector, "doubled");
         claim(1, index);
@@ -226,7 +226,6 @@ contract WithdrawalsTest is BridgeFixture {
     /// R142.
     function test_G3_record_notBeforeTheLaunch() external {
         configureWith(4);
-        addBridge();
         Headers memory h = _vouchedFor(1);
         assertEq(refusal(recording(h)), NotLaunched.selector, "a stand-in coordinator");
     }
@@ -264,7 +263,7 @@ contract WithdrawalsTest is BridgeFixture {
         HostileCoordinator hostile = new HostileCoordinator();
         hostile.vouch(index, h.roots.batchHash);
         installCoordinator(address(hostile));
-        followCoordinator();
+        addBridge();
         attest(h);
     }
 

@@ -9,23 +9,24 @@ import {AndeBridge, BridgeTerms} from "../../src/bridge/AndeBridge.sol";
 import {AndeBridgeProxy, BridgeCode} from "../../src/bridge/AndeBridgeProxy.sol";
 import {AndeExit} from "../../src/bridge/AndeExit.sol";
 import {AndeGate} from "../../src/bridge/AndeGate.sol";
+import {AndeGateProxy} from "../../src/bridge/AndeGateProxy.sol";
 import {AndeTokenBridge} from "../../src/bridge/AndeTokenBridge.sol";
 import {AndeTokenFactory} from "../../src/bridge/AndeTokenFactory.sol";
 import {AndeTokenGate} from "../../src/bridge/AndeTokenGate.sol";
 import {COURIER, GATE, Message} from "../../src/bridge/Message.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {BatchHeader} from "../../src/consensus/AndeTypes.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
 import {IAndeForcedInclusion} from "../../src/interfaces/IAndeForcedInclusion.sol";
-import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {RootClaim} from "../../src/interfaces/IRootVerifier.sol";
 import {DutiesFixture} from "./DutiesFixture.sol";
+import {Genesis} from "./Genesis.sol";
 import {VM, Vm} from "./Vm.sol";
 
 /// @title BridgeFixture
 /// @notice Both ends of the bridge in one EVM, and what the nodes do between them.
-abstract contract BridgeFixture is DutiesFixture {
+abstract contract BridgeFixture is DutiesFixture, Genesis {
     address internal constant GUARDIAN = address(0x6A2D);
+    address internal constant BRIDGE_DEPLOYER = address(0xB21D);
     /// @dev An account of the rollup, and one of the settlement chain.
     address internal constant INSIDE = address(0x1111);
     address internal constant OUTSIDE = address(0x2222);
@@ -50,6 +51,7 @@ abstract contract BridgeFixture is DutiesFixture {
     AndeAdmin internal admin;
     AndeAttesters internal attesters;
     AndeGate internal gate = AndeGate(GATE);
+    AndeGateProxy internal gateProxy = AndeGateProxy(payable(GATE));
     AndeTokenFactory internal tokenFactory;
     AndeTokenBridge internal tokenBridge;
     AndeTokenGate internal tokenGate;
@@ -81,6 +83,7 @@ abstract contract BridgeFixture is DutiesFixture {
     }
 
     function newBridge(BridgeTerms memory terms, Committee memory members) internal returns (AndeBridge) {
+        VM.prank(BRIDGE_DEPLOYER);
         return AndeBridge(address(new AndeBridgeProxy(bridgeCode, terms, members)));
     }
 
@@ -93,14 +96,14 @@ abstract contract BridgeFixture is DutiesFixture {
         bridgeCode = BridgeCode(address(new AndeBridge()), address(new AndeAttesters()), address(new AndeExit()));
         bridge = newBridge(terms, committee());
         (admin, attesters) = (AndeAdmin(bridge.admin()), AndeAttesters(address(bridge.verifier())));
-        VM.etch(GATE, address(new AndeGate()).code);
+        addGate(address(bridge));
         VM.deal(GATE, RESERVE);
-        VM.store(GATE, 0, bytes32((block.chainid << 160) | uint160(address(bridge))));
         VM.deal(address(this), 1e24);
         VM.recordLogs();
     }
 
     function deployTokenPair() internal {
+        addTokenBeacon();
         tokenFactory = new AndeTokenFactory(bridge, address(new AndeTokenBridge()));
         (tokenBridge, tokenGate) = createPair(address(token));
         token.approve(address(tokenBridge), type(uint256).max);
@@ -266,30 +269,13 @@ abstract contract BridgeFixture is DutiesFixture {
         bridge.strike(batchIndex);
     }
 
-    /// @notice Installs a coordinator without the notice and the checks that an owner would have to get past.
+    /// @notice Installs a coordinator without the checks of `setCoordinator`. Only a new bridge uses it.
     function installCoordinator(address next) internal {
         bytes32 live = bytes32(uint256(2));
         VM.store(
             address(consensus), live, VM.load(address(consensus), live) >> 160 << 160 | bytes32(uint256(uint160(next)))
         );
         assertEq(consensus.coordinator(), next, "the coordinator's slot");
-    }
-
-    /// @notice Lets the bridge use the consensus contract's coordinator, without the proposal that this needs.
-    function followCoordinator() internal {
-        bytes memory input = abi.encodeCall(bridge.setCoordinator, (IAndeSequencerCoordinator(consensus.coordinator())));
-        assertEq(errorAs(address(admin), address(bridge), input), 0, "the bridge follows");
-    }
-
-    function proposeCoordinator() internal returns (AndeSequencerCoordinator next) {
-        next = new AndeSequencerCoordinator(address(consensus));
-        consensus.proposeCoordinator(address(next));
-    }
-
-    function accept(AndeSequencerCoordinator next) internal {
-        pass(35 days);
-        consensus.acceptCoordinator();
-        coordinator = next;
     }
 
     function _address(bytes32 topic) private pure returns (address) {

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {AndeGate} from "../../src/bridge/AndeGate.sol";
-import {COURIER, GATE} from "../../src/bridge/Message.sol";
+import {COURIER} from "../../src/bridge/Message.sol";
 import {AndeFees} from "../../src/fees/AndeFees.sol";
+import {Genesis} from "./Genesis.sol";
 import {TestBase} from "./TestBase.sol";
 import {VM} from "./Vm.sol";
 
 /// @title FeesFixture
-/// @notice The fee fund with the real gate, and the closing calls that nodes add to blocks.
-abstract contract FeesFixture is TestBase {
+/// @notice The fee fund and the gate behind their proxies, and the closing calls that nodes add to blocks.
+abstract contract FeesFixture is TestBase, Genesis {
     /// @dev The gas limits of rule F4 in `docs/spec/fees.md`.
     uint256 internal constant CLOSE_GAS = 300_000;
     uint256 internal constant SETTLE_GAS = 8_000_000;
@@ -29,9 +29,8 @@ abstract contract FeesFixture is TestBase {
     /// @notice Deploys the fund and the gate. No block has been closed yet.
     function deployFees() internal {
         elapse(1_000_000);
-        fees = new AndeFees();
-        VM.etch(GATE, address(new AndeGate()).code);
-        VM.store(GATE, 0, bytes32(uint256(uint160(L1_BRIDGE))));
+        fees = newFund();
+        addGate(L1_BRIDGE);
         VM.etch(REJECTER, hex"5f5ffd");
         VM.etch(BURNER, hex"5b5f56");
         VM.deal(address(this), 1e27);

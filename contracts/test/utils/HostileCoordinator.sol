@@ -4,7 +4,7 @@ pragma solidity ^0.8.28;
 import {BatchTip} from "../../src/consensus/AndeTypes.sol";
 
 /// @title HostileCoordinator
-/// @notice A coordinator of a hostile owner. It vouches for any batch, names any fee, and drops the bridge's messages.
+/// @notice A coordinator that vouches for any batch, names any fee, and drops the bridge's messages.
 contract HostileCoordinator {
     mapping(uint64 index => bytes32) public batchHash;
     BatchTip private _tip;
@@ -23,6 +23,10 @@ contract HostileCoordinator {
     }
 
     function enqueueForced(bytes calldata) external payable returns (uint64) {}
+
+    function l2ChainId() external pure returns (uint64) {
+        return 6174;
+    }
 
     function tip() external view returns (BatchTip memory) {
         return _tip;

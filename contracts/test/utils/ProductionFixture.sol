@@ -3,18 +3,14 @@ pragma solidity ^0.8.28;
 
 import {TimelockController} from "@openzeppelin/contracts/governance/TimelockController.sol";
 
-import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
-import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusConfig, SetMember} from "../../src/consensus/AndeTypes.sol";
-import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
-import {IAndeSequencerCoordinator} from "../../src/interfaces/IAndeSequencerCoordinator.sol";
 import {AndeToken} from "../../src/token/AndeToken.sol";
-import {DutiesFixture} from "./DutiesFixture.sol";
+import {ProxyFixture} from "./ProxyFixture.sol";
 import {VM} from "./Vm.sol";
 
 /// @title ProductionFixture
 /// @notice A chain with the production profile. The owner's calls skip the timelock's delay, which only helps the owner.
-abstract contract ProductionFixture is DutiesFixture {
+abstract contract ProductionFixture is ProxyFixture {
     address internal timelock;
     /// @dev Stakes in whole tokens of the validators that `launchProduction` registers, with ids from 1.
     uint256[] internal stakes;
@@ -23,7 +19,7 @@ abstract contract ProductionFixture is DutiesFixture {
         setTime(clock);
         timelock = address(new TimelockController(48 hours, new address[](0), new address[](0), address(0)));
         token = new AndeToken(address(this), 0);
-        consensus = IAndeConsensus(address(new AndeConsensusMainnet(address(token), timelock)));
+        deployMainnet(timelock);
     }
 
     function addStakes(uint256 count, uint256 tokens) internal {
@@ -40,10 +36,6 @@ abstract contract ProductionFixture is DutiesFixture {
         }
         asOwner(abi.encodeCall(consensus.launch, ()));
         submitTo(1);
-    }
-
-    function newCoordinator() internal returns (IAndeSequencerCoordinator) {
-        return IAndeSequencerCoordinator(address(new AndeSequencerCoordinator(address(consensus))));
     }
 
     /// @notice The owner allows test account `i`, which registers.

@@ -1,16 +1,14 @@
 // SPDX-License-Identifier: MIT OR Apache-2.0
 pragma solidity ^0.8.28;
 
-import {AndeConsensusMainnet} from "../../src/consensus/AndeConsensusMainnet.sol";
 import {AndeTimelock} from "../../src/governance/AndeTimelock.sol";
-import {IAndeConsensus} from "../../src/interfaces/IAndeConsensus.sol";
 import {AndeToken} from "../../src/token/AndeToken.sol";
-import {DutiesFixture} from "./DutiesFixture.sol";
+import {ProxyFixture} from "./ProxyFixture.sol";
 import {VM} from "./Vm.sol";
 
 /// @title TimelockFixture
 /// @notice The production profile behind a timelock whose set-up phase has ended, so every owner's call has the delay.
-abstract contract TimelockFixture is DutiesFixture {
+abstract contract TimelockFixture is ProxyFixture {
     address internal constant DEPLOYER = address(0xD0);
     address internal constant PROPOSER = address(0xA11CE);
     /// @dev As an executor, the zero address stands for anyone.
@@ -31,7 +29,7 @@ abstract contract TimelockFixture is DutiesFixture {
         (proposers[0], executors[0]) = (PROPOSER, executor);
         VM.startPrank(DEPLOYER);
         timelock = new AndeTimelock(delay, proposers, executors);
-        consensus = IAndeConsensus(address(new AndeConsensusMainnet(address(token), address(timelock))));
+        deployMainnet(address(timelock));
         timelock.runSetUp(address(consensus), new bytes[](0), true);
         VM.stopPrank();
     }
