@@ -17,7 +17,7 @@ import {ARRIVALS, COURIER, Message} from "./Message.sol";
 contract AndeGateProxy is GateStorage, ProxyBase {
     /// @dev Kept back to remember a message whose recipient burns all gas. It covers a new storage slot at the prices of
     ///      EIP-8037.
-    uint256 private constant RESERVED_GAS = 160_000;
+    uint256 private constant RESERVED_GAS = 154_000;
 
     /// @notice Receives a message from L1. Only the bridge system account may call. No recipient can make it revert,
     ///         and nothing in the storage, which a faulty `AndeGate` could have corrupted. `arrivedHash` exposes a replay.
@@ -34,7 +34,9 @@ contract AndeGateProxy is GateStorage, ProxyBase {
         try AndeGate(address(this)).hand{gas: gasleft() - RESERVED_GAS}(message) {}
         catch {
             waiting[message.number] = message.leaf();
-            ++undelivered;
+            unchecked {
+                ++undelivered;
+            }
             emit Received(message.number, message.from, message.to, message.amount, false);
             // This fails for data, and if the recipient has burnt too much gas. The message then waits.
             // slither-disable-next-line unused-return

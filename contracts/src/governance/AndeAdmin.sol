@@ -163,15 +163,18 @@ contract AndeAdmin {
         require(block.timestamp >= due, TooEarly(due));
         proposal.proposedAt = 0;
         emit Executed(id);
+        uint256 fees = 0;
         for (uint256 i = 0; i < proposal.calls.length; ++i) {
             Call memory call = proposal.calls[i];
             uint256 fee = bytes4(call.data) == IExitableBridge.callOnRollup.selector ? BRIDGE.fee() : 0;
+            fees += fee;
             // slither-disable-next-line unused-return
             Address.functionCallWithValue(call.target, call.data, fee);
         }
         // Nobody could undo an upgrade after which the only voters cannot be counted.
         if (!_hasBridge()) _tally(id, Party.Validators);
-        if (msg.value != 0) Address.sendValue(payable(msg.sender), address(this).balance);
+        uint256 rest = msg.value - fees;
+        if (rest != 0) Address.sendValue(payable(msg.sender), rest);
     }
 
     /// @notice The open proposal. All results are zero without one.

@@ -123,7 +123,7 @@ contract GateGasTest is BridgeFixture {
     /// @dev Forge adds the 21,000 gas of a transaction to this, and charges the input.
     uint256 private constant CALL_GAS = 1_000_000 - 21_000;
     /// @dev What `docs/explanation/bridge.md` promises.
-    uint256 private constant RECIPIENT_GAS = 590_000;
+    uint256 private constant RECIPIENT_GAS = 600_000;
     address private constant BURNER = address(0xF005);
 
     function setUp() external {
