@@ -1724,8 +1724,8 @@ tests:
               severity: page
               proposal: "3"
             exp_annotations:
-              summary: "the owner has proposed a change of the bridge, which needs your review"
-              description: "A proposal can replace the bridge's code or its attesters, and so take all funds. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
+              summary: "the owner has proposed a change of the contracts, which needs your review"
+              description: "A proposal can replace the contracts' code or the attesters, and so take all funds and all stake. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. A chain without a bridge has [other delays](../explanation/contracts.md#without-a-bridge). The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
               runbook: docs/runbooks/AndeBridgeChangePending.md
   - name: AndeBridgeChangePending
     interval: 15s
@@ -1970,6 +1970,6 @@ tests:
           - exp_labels:
               severity: page
             exp_annotations:
-              summary: "the owner has proposed a change of the bridge, which needs your review"
-              description: "A proposal can replace the bridge's code or its attesters, and so take all funds. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
+              summary: "the owner has proposed a change of the contracts, which needs your review"
+              description: "A proposal can replace the contracts' code or the attesters, and so take all funds and all stake. It takes effect after 2 days if the validators and the attesters approve, and after 14 days if one of them approves and the other does not oppose. Silence therefore counts as absence. A chain without a bridge has [other delays](../explanation/contracts.md#without-a-bridge). The label `proposal` has its number. Without that label, the owner of a bridge with a daily limit has named a verifier or a successor, which takes effect after 60 days without a pause."
               runbook: docs/runbooks/AndeBridgeChangePending.md

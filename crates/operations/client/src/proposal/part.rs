@@ -159,7 +159,9 @@ impl Part {
         }
         let account = AccountOverride { code: Some(self.code().initcode()), ..Default::default() };
         let overrides = StateOverride::from_iter([(implementation, account)]);
-        let request = TransactionRequest::default().to(implementation);
+        // `Ownable` rejects the zero address as its first owner.
+        let request =
+            TransactionRequest::default().from(Address::repeat_byte(1)).to(implementation);
         let created = l1.call(request).latest().overrides(overrides).await;
         Ok(unless_reverted(created.map_err(Into::into))? == Some(deployed))
     }

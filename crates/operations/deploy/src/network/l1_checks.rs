@@ -81,7 +81,7 @@ async fn check_token_caps(l1: &L1, source: &Source, spec: &Spec) -> Result<()> {
     for (index, cap) in spec.bridge.iter().flat_map(|it| &it.token_caps).enumerate() {
         let key = format!("bridge.token_caps[{index}]");
         // A new stake token does not exist yet.
-        if cap.token != Addresses::new(spec).token && !l1.has_code(cap.token).await? {
+        if cap.token != Addresses::new(spec).core.token && !l1.has_code(cap.token).await? {
             source.problem(&format!("{key}.address"), "is not a contract on L1; check the address");
             continue;
         }

@@ -48,8 +48,8 @@ impl<'a> Roles<'a> {
             if *address == spec.deployer {
                 reject("must not be the deployer, who keeps no role; name another account");
             }
-            if [planned.token, planned.consensus].contains(address)
-                || (*address == planned.timelock && !only_receives)
+            if [planned.core.token, planned.core.consensus].contains(address)
+                || (*address == planned.core.timelock && !only_receives)
             {
                 reject("must not be one of the network's own contracts; name another account");
             }

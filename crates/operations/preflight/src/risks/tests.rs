@@ -2,7 +2,7 @@ use alloy::providers::Provider as _;
 use alloy_primitives::{Address, B256, U256};
 use ande_batcher::{BatcherConfig, DataChoice};
 use ande_config::{RawConfig, usable};
-use ande_contracts::{AndeGate, RunningChainCoordinator};
+use ande_contracts::RunningChainCoordinator;
 use ande_execution::BridgeLink;
 use ande_l1::{
     Finality, L1Config, L1Reader,

@@ -31,8 +31,10 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
     team.edit(|document| document.retain(|section, _| !["bridge", "fees"].contains(&section)));
     let plan = team.deploy(&l1).await;
     assert_contains(&plan["trust"].to_string(), &["the network has no bridge"]);
-    assert_eq!(l1.nonce(team.deployer).await, STEPS - 6);
+    assert_eq!(l1.nonce(team.deployer).await, STEPS - 5);
     team.json(&["verify", "--l1-rpc", &l1.url()]);
+    let upgrade = team.json(&["upgrade", "--network", "network.json", "--l1-rpc", &l1.url()]);
+    assert_eq!(upgrade, json!({ "replacements": [] }));
     let network = team.network();
     let named = &network["genesis"]["config"]["importedState"];
     assert_eq!((&network["contracts"]["bridge"], &named["root"]), (&Value::Null, &json!(root)));

@@ -159,7 +159,7 @@ async fn a_stranger_who_deploys_contracts_during_the_launch_changes_nothing() {
         release.send(()).unwrap();
     }
     assert!(eventually("apply ends", async || apply.try_wait().unwrap()).await.success());
-    assert_eq!((front_run, &team.network()["genesis_hash"]), (7, &before["genesis_hash"]));
+    assert_eq!((front_run, &team.network()["genesis_hash"]), (8, &before["genesis_hash"]));
     let verified = team.json(&["verify", "--l1-rpc", &l1.url()]);
     assert_contains(&verified["notes"].to_string(), &["not in the genesis", "Permit2"]);
 

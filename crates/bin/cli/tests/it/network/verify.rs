@@ -109,7 +109,7 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     let expected = [
         "the withdrawal delay in seconds is 86400, expected 604800",
         &format!("AndeSponsor at {} has other code", at("sponsor")),
-        "transaction 13 (deploy AndeBridgeProxy",
+        "transaction 15 (deploy AndeBridge (proxy)",
         "the parameter minStake is 1000000000000000000000, expected 500000000000000000000",
         &format!("network.json: genesis.alloc.{TREASURY} is"),
         "network.json: genesis.config.fees is",
@@ -182,7 +182,7 @@ async fn verify_finds_a_call_that_the_deployer_added_to_the_set_up() {
     let input: Bytes = last["input"].as_str().unwrap().parse().unwrap();
     l1.send(team.deployer, timelock, input.into()).await;
     let found = team.differences(&l1);
-    assert_contains(&found, &["transaction 20 (set the guardian"]);
+    assert_contains(&found, &["transaction 22 (set the guardian"]);
     assert_eq!(found.matches("differs: ").count(), 1, "{found}");
 }
 
@@ -198,7 +198,7 @@ async fn check_explorer_files(user: &Team, l1: &L1) {
     let contracts: Value = serde_json::from_str(&user.read("explorer/contracts.json")).unwrap();
     let listed = contracts.to_string();
     assert_contains(&listed, &[":AndeBridgeProxy", ":AndeAdmin", ":UpgradeableBeacon"]);
-    assert_eq!(listed.matches(":AndeProxy").count(), 2);
+    assert_eq!(listed.matches(":AndeProxy").count(), 3);
     let text = |key: &str| contracts[1][key].as_str().unwrap();
     let solc = || Command::new(root.join("tools/solc"));
     let version = solc().arg("--version").output().unwrap().stdout;

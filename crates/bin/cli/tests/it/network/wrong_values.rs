@@ -119,7 +119,7 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
     fs::write(team.path("network.toml"), as_notepad_saves).unwrap();
     let plan = team.run(&["plan", "--l1-rpc", &l1.url()]);
     let shown = [
-        "deploy AndeBridgeProxy",
+        "deploy AndeBridge (proxy)",
         "cost ",
         "Attesters: 1 of 1",
         "accepts 1000 ether",

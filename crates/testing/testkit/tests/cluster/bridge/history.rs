@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use alloy::{
-    primitives::{Address, Bytes, U256},
+    primitives::{Bytes, U256},
     providers::Provider as _,
     sol_types::SolCall as _,
 };
 use ande_client::{amount::wei, wait::wait_until};
-use ande_contracts::{AndeAdmin, AndeBridge, AndeGate, AndeSequencerCoordinator};
-use ande_devnet::{Account, cli_binary};
+use ande_contracts::{AndeGate, AndeSequencerCoordinator};
+use ande_devnet::cli_binary;
 use ande_execution::state::BLOCK_HASHES;
 use ande_l1::test_support::{Liar, Lie};
 use ande_testkit::{Plan, TestCluster, run_program};
