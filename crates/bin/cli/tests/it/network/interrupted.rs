@@ -172,7 +172,7 @@ async fn a_stranger_who_deploys_contracts_during_the_launch_changes_nothing() {
     second.set("validators.min_stake", "1000");
     let plan = second.deploy(&l1).await;
     let planned = plan["transactions"].as_array().unwrap();
-    assert_eq!(planned.iter().filter(|it| it["status"] == "exists").count(), 7);
+    assert_eq!(planned.iter().filter(|it| it["status"] == "exists").count(), 8);
     assert_eq!(l1.nonce(second.deployer).await, STEPS - 1);
     assert_eq!(plan["missing_predeploys"], json!([]));
     assert_eq!(second.json(&["verify", "--l1-rpc", &l1.url()])["notes"], json!([]));
