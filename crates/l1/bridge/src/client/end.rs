@@ -18,7 +18,14 @@ impl L1Bridge {
         let posted_block = tip.map_or(ending.height, |tip| tip.endHeight);
         if !ending.has_ended {
             note(&format!("exit state: {}", ending.state_words()));
-            warn_of_newer_blocks(self, ending, state.lastRecorded, posted_block).await?;
+            if self.capabilities.has_admin() && state.strikeTime != 0 {
+                note(
+                    "the guardian's strike holds, so later blocks may be forged; the end disregards \
+                     them",
+                );
+            } else {
+                warn_of_newer_blocks(self, ending, state.lastRecorded, posted_block).await?;
+            }
             let now = self.client.latest_block().await?.timestamp;
             ensure!(
                 ending.ends_at != 0 && now >= ending.ends_at,

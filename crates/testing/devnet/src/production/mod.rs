@@ -19,7 +19,7 @@ use std::{
 };
 
 use alloy::primitives::B256;
-use ande_client::{interrupts::Interrupts, rpc::Rpc, wait::wait_until};
+use ande_client::{interrupts::Interrupts, rpc::Rpc, text::note, wait::wait_until};
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 
 use self::{
@@ -156,6 +156,10 @@ impl Rehearsal {
                 Ok(l1.block("latest").await?.filter(|block| block.timestamp.0 >= now).map(drop))
             })
             .await?;
+            note(
+                "the clocks have advanced; waiting for a batch. None comes without a quorum or \
+                 during a halt, and you can interrupt this command",
+            );
             let posted = wait_for_recent_batch(&manifest.layout, &clock).await;
             posted.wrap_err("the clocks have advanced, but the chain has not followed")?;
         }

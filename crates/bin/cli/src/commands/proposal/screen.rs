@@ -62,8 +62,10 @@ fn votes(party: Party, tally: &Tally) -> Vec<String> {
         (false, false) => "have not decided",
     };
     let unit = if party == Party::Validators { "weight" } else { "members" };
-    let count =
-        |sum: u64| format!("{sum} of {needed} ({} more needed)", needed.saturating_sub(sum));
+    let count = |sum: u64| match needed.saturating_sub(sum) {
+        0 => format!("{sum} (enough)"),
+        more => format!("{sum} of {needed} ({more} more needed)"),
+    };
     let (name, approvals, vetoes) = (party.name(), count(approvals), count(vetoes));
     let head = format!("The {name} {state}. By {unit}: approvals {approvals}, vetoes {vetoes}.");
     let members = tally.members.iter().map(|member| {

@@ -150,8 +150,8 @@ async fn check_committee(
     let committee = client.call(verifier, &AndeAttesters::committeeCall {}, at).await?;
     if !committee.keys.contains(&attester) {
         note(&format!(
-            "{attester} is not in the bridge's committee: ask the chain's owner to add it, or \
-             replace attester.key with the key that the committee lists"
+            "{attester} is not in the bridge's committee: have its members give this key a seat \
+             (docs/chain-owners/repair.md), or replace attester.key with the key that the committee lists"
         ));
     }
     Ok(())
