@@ -5,12 +5,24 @@ import {Committee} from "../../src/bridge/AndeAttesters.sol";
 import {CoordinatorMismatch, ParamOutOfBounds, TooEarly, Unauthorized} from "../../src/consensus/AndeErrors.sol";
 import {AndeSequencerCoordinator} from "../../src/consensus/AndeSequencerCoordinator.sol";
 import {ConsensusDuties} from "../../src/consensus/ConsensusDuties.sol";
+import {ConsensusExtension} from "../../src/consensus/ConsensusExtension.sol";
+import {ConsensusImplementation} from "../../src/consensus/ConsensusImplementation.sol";
 import {RunningChainCoordinator} from "../../src/consensus/RunningChainCoordinator.sol";
 import {AndeAdmin} from "../../src/governance/AndeAdmin.sol";
+import {ConfigLib} from "../../src/libraries/ConfigLib.sol";
 import {TypedDataLib} from "../../src/libraries/TypedDataLib.sol";
 import {implementationOf} from "../utils/Genesis.sol";
 import {RepairFixture} from "../utils/RepairFixture.sol";
 import {VM} from "../utils/Vm.sol";
+
+/// @notice The consensus contract of a later release, which has a new function.
+contract LaterConsensus is ConsensusImplementation {
+    constructor(address extension) ConsensusImplementation(extension) {}
+
+    function nextId() external view returns (uint32) {
+        return _loadRegistry().nextId;
+    }
+}
 
 /// @title ChainUpgradesTest
 /// @notice Upgrades of the consensus contract, its duties and the coordinator.
@@ -36,7 +48,8 @@ contract ChainUpgradesTest is RepairFixture {
         _postUpTo(1);
         requestExit(4);
         (bytes32 before, uint256 fees) = (stateOfChain(), address(coordinator).balance);
-        (address code, address duties) = (newConsensusCode(), address(new ConsensusDuties()));
+        address code = address(new LaterConsensus(address(new ConsensusExtension(ConfigLib.mainnetFloors()))));
+        address duties = address(new ConsensusDuties());
         AndeAdmin.Call[] memory calls = new AndeAdmin.Call[](3);
         calls[0] = AndeAdmin.Call(address(consensus), upgrading(code));
         calls[1] = AndeAdmin.Call(address(consensus), abi.encodeCall(consensus.setDuties, (duties)));
@@ -45,6 +58,7 @@ contract ChainUpgradesTest is RepairFixture {
         assertTrue(implementationOf(address(consensus)) == code && consensus.duties() == duties, "consensus code");
         assertEq(implementationOf(address(coordinator)), coordinatorCode, "the coordinator's code");
         assertEq(stateOfChain(), before, "the state");
+        assertEq(LaterConsensus(address(consensus)).nextId(), 5, "the new function");
 
         _postUpTo(3);
         VM.prank(account(1));
