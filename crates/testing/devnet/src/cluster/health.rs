@@ -42,8 +42,8 @@ impl Cluster {
         let Some(accepted) = accepted else { return Ok(()) };
         let tip = wait_until("the contract accepts a batch", FIRST_BATCH_TIMEOUT, async || {
             self.check_alive()?;
-            let tip = self.tip().await?;
-            Ok((tip.batchIndex > accepted).then_some(tip))
+            // anvil answers nothing while its first blob makes it load the KZG setup.
+            Ok(self.tip().await.ok().filter(|tip| tip.batchIndex > accepted))
         })
         .await?;
         say(&format!(
