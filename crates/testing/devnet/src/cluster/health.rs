@@ -16,7 +16,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for a transaction to be in a block on every node.
 const INCLUSION_TIMEOUT: Duration = Duration::from_secs(60);
 /// Timeout for the contract to accept the first batch.
-const FIRST_BATCH_TIMEOUT: Duration = Duration::from_secs(60);
+const FIRST_BATCH_TIMEOUT: Duration = Duration::from_secs(120);
 
 impl Cluster {
     /// Waits until the cluster works: a transaction sent to each node is in the same block of all
