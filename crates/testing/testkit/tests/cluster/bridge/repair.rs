@@ -41,9 +41,11 @@ async fn a_withdrawal_outlasts_a_new_key_a_new_committee_and_new_code() -> Resul
             let owner = cluster.dir().join("owner.key");
             fs::write(&owner, BANK_KEY)?;
             fs::set_permissions(&owner, fs::Permissions::from_mode(0o600))?;
+            // After a jump of L1's clock, nodes reject transactions until the next batch.
+            let copies = deploy_on_rollup(cluster).await?;
             let key = rotate(cluster).await?;
             replace_committee(cluster, &owner, key).await?;
-            upgrade(cluster, &owner).await?;
+            upgrade(cluster, &owner, copies).await?;
             repair_the_gate(cluster, &owner).await?;
             round_trip::claim(cluster, 0).await?;
             ensure!(mismatches(cluster, 0).await == Some(0), "the upgrade raised the fraud alarm");
@@ -114,22 +116,24 @@ async fn replace_committee(cluster: &TestCluster, owner: &Path, key: Address) ->
     Ok(())
 }
 
+/// Returns the addresses of a faulty gate and of a copy of the fee fund.
+async fn deploy_on_rollup(cluster: &TestCluster) -> Result<[Address; 2]> {
+    let bank = Account::bank(&cluster.node(0)?.rpc_url())?;
+    let gate = RawCallBuilder::new_raw_deploy(bank.provider(), ALWAYS_ONE).deploy().await?;
+    let fund = RawCallBuilder::new_raw_deploy(bank.provider(), Part::FeeFund.code().initcode());
+    Ok([gate, fund.deploy().await?])
+}
+
 /// `ande network upgrade` skips code that a contract already has, so the test proposes other code
 /// with the function that the command calls. The gate's new code is faulty.
-async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
+async fn upgrade(cluster: &TestCluster, owner: &Path, copies: [Address; 2]) -> Result<()> {
     let (l1, bridge) = (cluster.l1()?, addresses(cluster)?.bridge);
     let copy = *AndeBridge::deploy(&l1).await?.address();
     let (url, consensus) = (cluster.cluster().l1_url(), cluster.cluster().contracts().consensus);
     let contracts = Administered::open(&l1, consensus, Some(bridge)).await?;
-    let mut calls = Vec::from_iter(contracts.upgrade(Part::Bridge, copy));
-    let (bank, mut copies) = (Account::bank(&cluster.node(0)?.rpc_url())?, Vec::new());
-    for (part, code) in [(Part::Gate, ALWAYS_ONE), (Part::FeeFund, Part::FeeFund.code().initcode())]
-    {
-        let code = RawCallBuilder::new_raw_deploy(bank.provider(), code);
-        let code = code.deploy().await?;
-        calls.extend(contracts.upgrade(part, code));
-        copies.push(code);
-    }
+    let parts = [(Part::Bridge, copy), (Part::Gate, copies[0]), (Part::FeeFund, copies[1])];
+    let calls =
+        parts.into_iter().filter_map(|(part, code)| contracts.upgrade(part, code)).collect();
     let deployment = connect(url.parse()?, consensus, None).await?;
     let session = Session::open(deployment, Sender::with_key(BANK_KEY.parse()?)).await?;
     propose(session.with_admin(contracts), calls).await?;
@@ -149,6 +153,7 @@ async fn upgrade(cluster: &TestCluster, owner: &Path) -> Result<()> {
     let code = upgrades.last().map(|(upgraded, _)| upgraded.implementation);
     ensure!(code == Some(copy), "the bridge runs {code:?}");
     arrived(cluster).await?;
+    let bank = Account::bank(&cluster.node(0)?.rpc_url())?;
     for (proxy, copy) in [GATE, FUND].into_iter().zip(copies) {
         let code = bank.provider().get_storage_at(proxy, IMPLEMENTATION_SLOT.into()).await?;
         ensure!(Address::from_word(code.into()) == copy, "{proxy} runs {code:x}");
