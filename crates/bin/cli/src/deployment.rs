@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use alloy::primitives::Address;
 use ande_client::deployment::{Deployment, connect};
+use ande_client::owner::Launched;
 use ande_config::{Genesis, NetworkFile, NodeConfig, Overrides};
 use ande_execution::EvmGenesis;
 use eyre::{ContextCompat as _, Result, bail, ensure};
@@ -93,6 +94,16 @@ impl ChainArgs {
             Some(Genesis::Evm(genesis, _)) => Some(*genesis),
             _ => None,
         })
+    }
+
+    /// Returns what the network file, or else the configuration of an EVM chain, says of the launch.
+    pub(crate) fn launched(&self) -> Result<Option<Launched>> {
+        let settings = match self.network()? {
+            Some(it) => Some((it.settings.adjustable(), it.settings.l1_finality)),
+            None => self.node()?.map(|it| (it.adjustable(), it.l1.finality)),
+        };
+        let both = self.genesis()?.zip(settings);
+        Ok(both.map(|(genesis, (settings, finality))| Launched { genesis, settings, finality }))
     }
 
     /// Like [`Self::node`], with `--l1-rpc` in place of the configured endpoints.

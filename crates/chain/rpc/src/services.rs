@@ -10,7 +10,7 @@ use ande_net::{http_server::IpNet, peer::Hello};
 use ande_primitives::{EpochSet, NodeId, forks::ForkOutlook};
 use ande_signing::remote_signer::SignerState;
 use ande_store::Store;
-use ande_util::telemetry::Metrics;
+use ande_util::{clock::Scheduled, telemetry::Metrics};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -55,9 +55,9 @@ pub struct NodeInfo {
     /// RLP of the Ethereum header of block 0.
     pub genesis: Bytes,
     /// Time between blocks.
-    pub block_time: Duration,
+    pub block_time: Scheduled<Duration>,
     /// Time after which a block is made although there is nothing to order.
-    pub heartbeat: Duration,
+    pub heartbeat: Scheduled<Duration>,
     /// The settings that all validators must share, by configuration key.
     pub settings: serde_json::Value,
     /// Whether this node cuts and posts batches.

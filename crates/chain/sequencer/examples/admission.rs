@@ -107,7 +107,7 @@ async fn main() {
         println!("{what:<16} {:>9.0} transactions per second", raws.len() as f64 / seconds);
     }
     let start = Instant::now();
-    let best = pool.best_for(pool.room_within(config.max_block_bytes), |_| true);
+    let best = pool.best_for(pool.room_within(config.max_block_bytes.now()), |_| true);
     println!("choosing {} took {:?}", best.len(), start.elapsed());
     drop(pool);
     store.close().await;

@@ -7,6 +7,7 @@ use alloy_primitives::Address;
 use ande_execution::COURIER;
 use ande_primitives::{CLOCK_AHEAD_MS, MAX_BLOCK_BYTES, MAX_BLOCK_TRANSACTIONS};
 use ande_txpool::SigningChain;
+use ande_util::clock::Scheduled;
 use tokio::sync::watch;
 
 /// Settings for building and validating blocks.
@@ -22,14 +23,14 @@ pub struct SequencerConfig {
     /// The account that gets the tips of this node's blocks from Prague on, in place of the signer.
     pub fee_recipient: watch::Receiver<Option<Address>>,
     /// Target time between blocks.
-    pub block_time: Duration,
+    pub block_time: Scheduled<Duration>,
     /// Maximum time without a block on an idle chain.
-    pub heartbeat: Duration,
+    pub heartbeat: Scheduled<Duration>,
     /// Maximum number of transactions in a block that this node builds.
     pub max_block_transactions: usize,
     /// Most bytes of RLP-encoded transactions in a block. A larger proposal is invalid, so it must
     /// be equal on all validators: a block that no batch can hold could never be settled.
-    pub max_block_bytes: usize,
+    pub max_block_bytes: Scheduled<usize>,
     /// Size of unposted blocks above which this node shrinks its blocks (DA throttling).
     pub max_unposted_bytes: usize,
     /// Size of unposted blocks above which this node ends a block where the batch is full.
@@ -43,7 +44,7 @@ pub struct SequencerConfig {
     pub forced_settling: Duration,
     /// Whether each block that this node builds or votes for has a second of its own, which external
     /// execution clients insist on. For block times of at least a second.
-    pub own_second: bool,
+    pub own_second: Scheduled<bool>,
     /// Whether this node also validates the forced transactions of certified blocks against the
     /// queue, as an attester must. Other nodes believe the quorum.
     pub audits_forced: bool,
@@ -58,10 +59,10 @@ impl SequencerConfig {
             takes_unprotected: false,
             bridge: None,
             fee_recipient: watch::channel(None).1,
-            block_time: Duration::from_secs(2),
-            heartbeat: Duration::from_secs(10),
+            block_time: Duration::from_secs(2).into(),
+            heartbeat: Duration::from_secs(10).into(),
             max_block_transactions: MAX_BLOCK_TRANSACTIONS,
-            max_block_bytes: MAX_BLOCK_BYTES / 2,
+            max_block_bytes: (MAX_BLOCK_BYTES / 2).into(),
             fill_from_bytes: 0,
             max_unposted_bytes: 64 << 20,
             ordering: Ordering::Arrival,
@@ -70,7 +71,7 @@ impl SequencerConfig {
                 behind: Duration::from_secs(15),
             },
             forced_settling: Duration::from_secs(4),
-            own_second: false,
+            own_second: false.into(),
             audits_forced: false,
         }
     }

@@ -5,12 +5,11 @@ use std::{net::SocketAddr, path::PathBuf, time::Duration};
 use ande_consensus_api::{EngineError, Transfer};
 use ande_net::peer::EndpointPolicy;
 use ande_primitives::NodeKey;
-use ande_util::telemetry::Metrics;
+use ande_util::{clock::Scheduled, telemetry::Metrics};
 use malachitebft_config::ValueSyncConfig;
-use malachitebft_core_types::LinearTimeouts;
 
-/// Upper bound of all round timeouts, or four times the first one if that is longer.
-const MAX_TIMEOUT: Duration = Duration::from_secs(30);
+use crate::Timing;
+
 /// How long a node waits for the blocks it asked a peer for.
 const SYNC_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// Blocks asked for at once. A peer's score is the part of them that it brings, and of full blocks an answer has one.
@@ -33,16 +32,8 @@ pub struct BftConfig {
     pub moniker: String,
     /// Chain id of the L2; networks of other chains are not spoken to.
     pub l2_chain_id: u64,
-    /// Target time between blocks.
-    pub block_time: Duration,
-    /// How long round 0 waits for the proposer.
-    pub propose_timeout: Duration,
-    /// Growth of `propose_timeout` per round.
-    pub propose_delta: Duration,
-    /// How long a voting step of round 0 waits for more votes.
-    pub vote_timeout: Duration,
-    /// Growth of `vote_timeout` per round.
-    pub vote_delta: Duration,
+    /// The block time and the timeouts, which can change while the engine runs.
+    pub timing: Scheduled<Timing>,
     /// Longest wait for a quorum of peers before the first height of a new chain.
     pub start_delay: Duration,
     /// Asks the engine to hand over its turn.
@@ -64,19 +55,13 @@ impl BftConfig {
         l2_chain_id: u64,
         block_time: Duration,
     ) -> Self {
-        let propose_timeout = (2 * block_time).max(Duration::from_millis(500));
-        let vote_timeout = (block_time / 2).max(Duration::from_millis(100));
         Self {
             data_dir,
             listen,
             node_key,
             moniker,
             l2_chain_id,
-            block_time,
-            propose_timeout,
-            propose_delta: propose_timeout / 4,
-            vote_timeout,
-            vote_delta: vote_timeout / 2,
+            timing: Timing::usual(block_time).into(),
             start_delay: Duration::from_secs(2),
             transfer: Transfer::default(),
             metrics: Metrics::new(),
@@ -85,10 +70,11 @@ impl BftConfig {
     }
 
     pub(crate) fn check(&self) -> Result<(), EngineError> {
+        let timing = self.timing.now();
         for (name, value) in [
-            ("block time", self.block_time),
-            ("propose timeout", self.propose_timeout),
-            ("vote timeout", self.vote_timeout),
+            ("block time", timing.block_time),
+            ("propose timeout", timing.propose_timeout),
+            ("vote timeout", timing.vote_timeout),
         ] {
             if value.is_zero() {
                 return Err(EngineError::Start(format!("the {name} must not be zero")));
@@ -101,22 +87,11 @@ impl BftConfig {
         crate::log_file::log_path(&self.data_dir)
     }
 
-    pub(crate) fn timeouts(&self) -> LinearTimeouts {
-        LinearTimeouts {
-            propose: self.propose_timeout,
-            propose_delta: self.propose_delta,
-            prevote: self.vote_timeout,
-            prevote_delta: self.vote_delta,
-            precommit: self.vote_timeout,
-            precommit_delta: self.vote_delta,
-            rebroadcast: self.propose_timeout + 2 * self.vote_timeout,
-            max_timeout: MAX_TIMEOUT.max(4 * self.propose_timeout),
-        }
-    }
-
     pub(crate) fn value_sync(&self) -> ValueSyncConfig {
         ValueSyncConfig {
             status_update_interval: self
+                .timing
+                .now()
                 .block_time
                 .clamp(Duration::from_millis(200), Duration::from_secs(1)),
             request_timeout: SYNC_REQUEST_TIMEOUT,
@@ -149,14 +124,14 @@ pub(crate) mod tests {
     #[test]
     fn defaults_follow_the_block_time() {
         let config = config();
-        assert_eq!(config.propose_timeout, Duration::from_secs(4));
-        assert_eq!(config.vote_timeout, Duration::from_secs(1));
+        assert_eq!(config.timing.now().propose_timeout, Duration::from_secs(4));
+        assert_eq!(config.timing.now().vote_timeout, Duration::from_secs(1));
         assert!(config.check().is_ok());
     }
 
     #[test]
     fn zero_times_are_refused() {
-        let zero = BftConfig { block_time: Duration::ZERO, ..config() };
+        let zero = BftConfig { timing: Timing::usual(Duration::ZERO).into(), ..config() };
         assert!(zero.check().is_err());
     }
 }

@@ -80,6 +80,7 @@ mod signing;
 #[cfg(test)]
 mod test_support;
 mod timeouts;
+mod timing;
 mod validator_address;
 mod wire;
 
@@ -93,3 +94,4 @@ pub use metrics::export_metrics;
 #[cfg(feature = "test-support")]
 pub use network::Flooder;
 pub use shares::ShareLinks;
+pub use timing::Timing;

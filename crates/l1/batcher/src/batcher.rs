@@ -14,7 +14,7 @@ use ande_l1::{
 use ande_net::peer::PeerClient;
 use ande_primitives::Height;
 use ande_util::{
-    clock::now_ms,
+    clock::{Scheduled, now_ms},
     telemetry::{BatchStateLabels, Metrics},
 };
 use tokio::sync::{Mutex, watch};
@@ -73,14 +73,14 @@ impl core::fmt::Debug for BatcherParts {
 /// turn. The loops share only the rows and the key, so a slow L1 transaction delays nothing but the next transaction.
 #[derive(Debug)]
 pub struct Batcher {
-    config: BatcherConfig,
+    config: Scheduled<BatcherConfig>,
     parts: BatcherParts,
 }
 
 impl Batcher {
     /// Creates a batcher, which does nothing until [`run`](Self::run).
     #[must_use]
-    pub const fn new(config: BatcherConfig, parts: BatcherParts) -> Self {
+    pub const fn new(config: Scheduled<BatcherConfig>, parts: BatcherParts) -> Self {
         Self { config, parts }
     }
 
@@ -90,16 +90,17 @@ impl Batcher {
     /// The store failed, or L1 holds a certified batch that contradicts this node's chain. The
     /// local state is then in doubt, and the process must exit.
     pub async fn run(self, shutdown: CancellationToken) -> Result<(), BatcherError> {
+        let at_start = self.config.now();
         info!(
-            posting = self.config.enabled,
-            interval_ms = self.config.interval.as_millis(),
-            max_data_bytes = self.config.max_data_bytes,
-            max_blobs = self.config.max_blobs,
+            posting = at_start.enabled,
+            interval_ms = at_start.interval.as_millis(),
+            max_data_bytes = at_start.max_data_bytes,
+            max_blobs = at_start.max_blobs,
             "batcher started"
         );
         let Self { config, parts } = self;
-        let tracked = until_shutdown(&shutdown, track(config, parts.clone()));
-        if !config.enabled {
+        let tracked = until_shutdown(&shutdown, track(config.clone(), parts.clone()));
+        if !at_start.enabled {
             tracked.await?;
             shutdown.cancelled().await;
             return Ok(());
@@ -110,7 +111,7 @@ impl Batcher {
 }
 
 /// Cuts batches and keeps rows and settled heads up to date.
-async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), BatcherError> {
+async fn track(config: Scheduled<BatcherConfig>, parts: BatcherParts) -> Result<(), BatcherError> {
     let seen_checkpoints = seen_checkpoints(&parts);
     let BatcherParts {
         ledger,
@@ -143,10 +144,10 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
             }
         };
         metrics.settlement_created.inc_by(cut);
-        let seen = view.borrow_and_update().clone();
+        let (seen, config) = (view.borrow_and_update().clone(), config.now());
         let takeover =
             takeover_delay(config.takeover, &seen) * config.transactions(config.max_data_bytes);
-        let unpaid = ledger.fees().at(now_ms() / 1_000).map_or(0, |fees| fees.idle_interval_ms);
+        let unpaid = ledger.fees().now().map_or(0, |fees| fees.idle_interval_ms);
         let interval = config.interval.max(Duration::from_millis(unpaid));
         metrics.batcher_interval.set((interval + takeover).as_secs_f64());
         let complete = match tracker.update(&seen).await {
@@ -193,13 +194,14 @@ async fn track(config: BatcherConfig, parts: BatcherParts) -> Result<(), Batcher
 
 /// Posts batches.
 async fn post(
-    config: BatcherConfig,
+    config: Scheduled<BatcherConfig>,
     parts: BatcherParts,
     shutdown: CancellationToken,
 ) -> Result<(), BatcherError> {
     let mut heads = parts.ledger.store().heads();
     let mut view = parts.view.clone();
     let seen_checkpoints = seen_checkpoints(&parts);
+    let (takeover, tick) = (config.now().takeover, config.now().tick());
     let mut poster = Poster {
         preparer: Preparer {
             config,
@@ -223,7 +225,7 @@ async fn post(
         },
         ledger: parts.ledger,
         own: parts.signer.address(),
-        takeover: config.takeover,
+        takeover,
         view: parts.view,
         metrics: parts.metrics,
         waiting: TakeoverTimer::default(),
@@ -231,7 +233,6 @@ async fn post(
         queued: BTreeSet::new(),
         pause: RetryPause::default(),
     };
-    let tick = config.tick();
     let work = async {
         loop {
             if parts.signer.is_active() && poster.step().await? {

@@ -158,7 +158,7 @@ impl CheckpointService {
         poster: Address,
     ) -> Result<(), PeerRefusal> {
         let (index, now) = (header.batch_index, now_ms());
-        if self.ledger.fees().at(now / 1_000).is_none() {
+        if self.ledger.fees().at_ms(now).is_none() {
             return Ok(());
         }
         self.compare_with_own(header).await?;

@@ -12,10 +12,9 @@ use ande_batch_codec::{
 };
 use ande_primitives::{
     Commit, CommitSignature, EpochSet, Height, MAX_BATCH_BLOCKS, MAX_FORCED_PER_BATCH,
-    fees::FeeSchedule,
 };
 
-use crate::paid::{Paid, fee_recipient};
+use crate::paid::{Fees, Paid, fee_recipient};
 
 /// Bytes of batch data besides blocks and signatures, generously: body, compression frame.
 const FIXED_BYTES: usize = 1024;
@@ -128,7 +127,7 @@ pub struct OpenBatch {
     /// Posted bytes of the first so many.
     sizes: HashMap<usize, Option<usize>>,
     columns: Columns,
-    fees: FeeSchedule,
+    fees: Fees,
     /// An entry for each of the first commits.
     waits: Vec<Wait>,
 }
@@ -139,12 +138,12 @@ impl OpenBatch {
     pub fn after(previous: BatchTip, previous_ms: Option<u64>) -> Self {
         let columns = Columns::after(&previous);
         let (commits, sizes, waits) = Default::default();
-        Self { previous, previous_ms, commits, sizes, columns, fees: FeeSchedule::default(), waits }
+        Self { previous, previous_ms, commits, sizes, columns, fees: None.into(), waits }
     }
 
     /// Applies the chain's fees, with which a batch waits until it is paid for.
     #[must_use]
-    pub fn with_fees(self, fees: FeeSchedule) -> Self {
+    pub fn with_fees(self, fees: Fees) -> Self {
         Self { fees, ..self }
     }
 

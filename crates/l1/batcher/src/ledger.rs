@@ -8,15 +8,16 @@ use std::{
 use alloy_primitives::{Address, B256};
 use ande_batch_codec::{BatchTip, Built, Claim};
 use ande_consensus_api::BatchRoom;
-use ande_primitives::{
-    BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS, fees::FeeSchedule,
-};
+use ande_primitives::{BatchHeader, Block, EpochSet, Era, Header, Height, MAX_BATCH_BLOCKS};
 use ande_store::{BatchRow, BatchState, Store};
-use ande_util::{clock::now_ms, failpoint::failpoint};
+use ande_util::{
+    clock::{Scheduled, now_ms},
+    failpoint::failpoint,
+};
 use tokio::sync::{Mutex, watch};
 use tracing::{debug, info};
 
-use crate::{BatcherError, CutRules, OpenBatch, attempt, background};
+use crate::{BatcherError, CutRules, Fees, OpenBatch, attempt, background};
 
 /// Bytes of blocks that are read at once.
 const PAGE_BYTES: usize = 1 << 20;
@@ -39,8 +40,8 @@ struct Inner {
     store: Store,
     l2_chain_id: u64,
     l2_genesis_hash: B256,
-    rules: CutRules,
-    fees: FeeSchedule,
+    rules: Scheduled<CutRules>,
+    fees: Fees,
     /// The key whose index in the validator set is the number of this node's first attempt.
     signer: Address,
     /// The write lock, which holds the blocks already read for the next batch.
@@ -56,8 +57,8 @@ impl Ledger {
         store: Store,
         l2_chain_id: u64,
         l2_genesis_hash: B256,
-        rules: CutRules,
-        fees: FeeSchedule,
+        rules: Scheduled<CutRules>,
+        fees: Fees,
         signer: Address,
         room: watch::Sender<Option<BatchRoom>>,
     ) -> Self {
@@ -81,7 +82,7 @@ impl Ledger {
     }
 
     /// The chain's scheduled fees.
-    pub(crate) fn fees(&self) -> &FeeSchedule {
+    pub(crate) fn fees(&self) -> &Fees {
         &self.inner.fees
     }
 
@@ -173,7 +174,7 @@ impl Ledger {
         &self,
         kept: &mut Option<OpenBatch>,
     ) -> Result<Option<(Built, Arc<EpochSet>)>, BatcherError> {
-        let (store, rules) = (&self.inner.store, self.inner.rules);
+        let store = &self.inner.store;
         let Some(mut open) = self.reopen(kept.take()).await? else { return Ok(None) };
         let (index, first) = (open.previous.index + 1, open.previous.end_height.next());
         let until = Height(first.0.saturating_add(MAX_BATCH_BLOCKS as u64)).min(store.latest());
@@ -189,7 +190,9 @@ impl Ledger {
                 return Ok(None);
             }
             open.commits.extend(page);
-            let Header { era, epoch, height, .. } = open.commits[0].block.header;
+            let Header { era, epoch, height, timestamp_ms, .. } = open.commits[0].block.header;
+            // The rules of the first block apply to the whole batch, so that block always fits.
+            let rules = self.inner.rules.at_ms(timestamp_ms);
             if height != first || era < store.era_of(first) || era < self.last_era().await? {
                 debug!(height = %first, "not cutting a batch: its blocks are missing or belong to an ended era");
                 return Ok(None);

@@ -86,6 +86,7 @@ pub use derivation::{
 };
 pub use error::BatcherError;
 pub use ledger::Ledger;
+pub use paid::Fees;
 pub use recut::follow_cut_rules;
 pub use report::ReportReader;
 pub use turn::posting_rank;

@@ -4,8 +4,12 @@ use alloy::{consensus::Header, rlp::decode_exact};
 use alloy_primitives::Address;
 use ande_primitives::{
     Block,
-    fees::{Closing, ClosingCall, FUND, FeeParams, FeeSchedule},
+    fees::{Closing, ClosingCall, FUND, FeeParams},
 };
+use ande_util::clock::Scheduled;
+
+/// The fee parameters by time, or `None` while fees are off.
+pub type Fees = Scheduled<Option<FeeParams>>;
 
 /// The fee rules that applied to a block, and their result.
 #[derive(Clone, Debug)]
@@ -17,8 +21,8 @@ pub(crate) struct Paid {
 
 impl Paid {
     /// Returns `None` for a block with fees off.
-    pub(crate) fn from_block(fees: &FeeSchedule, block: &Block) -> Option<Self> {
-        let params = *fees.at(block.header.timestamp_ms / 1_000)?;
+    pub(crate) fn from_block(fees: &Fees, block: &Block) -> Option<Self> {
+        let params = fees.at_ms(block.header.timestamp_ms)?;
         let header = execution_header(block).filter(|header| header.beneficiary == FUND)?;
         let closing = ClosingCall::of_block(&header, &block.transactions).map(|call| call.closing);
         Some(Self { params, closing })
@@ -29,7 +33,7 @@ impl Paid {
 /// that gets the tips of the last block's proposer. It is part of the batch's content, so it must
 /// not depend on who posts.
 pub(crate) fn fee_recipient<'a>(
-    fees: &FeeSchedule,
+    fees: &Fees,
     blocks: impl DoubleEndedIterator<Item = &'a Block>,
 ) -> Address {
     let mut newest_first = blocks.rev().peekable();

@@ -86,7 +86,7 @@ impl Poster {
         let Some(rank) = posting_rank(&set, &header, self.own) else {
             return Ok(false);
         };
-        let transactions = self.preparer.config.transactions(da.size as usize);
+        let transactions = self.preparer.config.now().transactions(da.size as usize);
         let step = takeover_delay(self.takeover, &view).saturating_mul(transactions);
         let age = Duration::from_millis(now_ms().saturating_sub(created_at_ms));
         let is_left = |last: TakenOver| {
@@ -213,7 +213,7 @@ impl Queue<'_> {
     /// Sends transactions of a batch; returns whether all could be sent.
     async fn push(&mut self, row: &BatchRow, steps: &[Step]) -> Result<bool, BatcherError> {
         for step in steps {
-            if self.before.len() >= self.preparer.config.max_in_flight
+            if self.before.len() >= self.preparer.config.now().max_in_flight
                 || step.role == Role::Submits
                     && !is_plain(self.preparer.ledger.store(), row).await?
                 || !self.submitter.queue(self.turn, &self.before, row, step).await?

@@ -7,7 +7,7 @@ use ande_l1::{BlobBundle, L1View, TxManager};
 use ande_net::peer::PeerClient;
 use ande_primitives::{BatchHeader, DaKind, DaPointer, EpochSet};
 use ande_store::BatchRow;
-use ande_util::failpoint::failpoint;
+use ande_util::{clock::Scheduled, failpoint::failpoint};
 use tokio::sync::{Mutex, watch};
 use tracing::{debug, info, warn};
 
@@ -26,7 +26,7 @@ const CUT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Prepares batches, one at a time.
 pub(crate) struct Preparer {
-    pub(crate) config: BatcherConfig,
+    pub(crate) config: Scheduled<BatcherConfig>,
     pub(crate) ledger: Ledger,
     pub(crate) service: CheckpointService,
     pub(crate) signer: Arc<dyn ConsensusSigner>,
@@ -58,15 +58,15 @@ impl Preparer {
             debug!(batch = index, "cannot post a batch whose data this node does not have");
             return Ok(None);
         }
-        let validators = set.committee.size();
+        let (validators, config) = (set.committee.size(), self.config.now());
         let Some(row) = self.with_own_attempt(row, set).await? else { return Ok(None) };
         // Signing different data under the attempt of an existing certificate is slashable.
         let attempt = match row.qc {
             Some(_) => attempt::next(&set.committee, row.attempt),
             None => Some(row.attempt),
         };
-        let moves = attempt.is_some() && self.config.must_leave(row.da.kind, row.data.len());
-        let kind = match (&row.qc, self.config.fixed_place_among(row.data.len(), validators)) {
+        let moves = attempt.is_some() && config.must_leave(row.da.kind, row.data.len());
+        let kind = match (&row.qc, config.fixed_place_among(row.data.len(), validators)) {
             (Some(_), Some(fixed)) if moves => fixed,
             // A certified batch keeps its data availability.
             (Some(_), _) => row.da.kind,
@@ -83,7 +83,7 @@ impl Preparer {
         };
         let (da, bundle) = match kind {
             DaKind::Blobs => {
-                let form = self.transactions.blob_form().unwrap_or(self.config.blob_form);
+                let form = self.transactions.blob_form().unwrap_or(config.blob_form);
                 let bundle = self.bundles.lock().await.get_or_build(index, &row.data, form).await?;
                 (pointer(&bundle, row.data.len()), Some(bundle))
             }

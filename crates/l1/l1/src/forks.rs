@@ -1,12 +1,18 @@
-//! The contract that says when forks begin.
+//! Reads and calls the contract that schedules hard forks and changes of parameters.
 
-use alloy::{eips::BlockId, primitives::Address, sol_types::SolCall};
-use ande_contracts::AndeForks::{lockInCall, signalCall, stateCall};
-use ande_primitives::Signature;
+use alloy::{
+    eips::BlockId,
+    primitives::{Address, U256},
+    sol_types::SolCall,
+};
+use ande_contracts::AndeForks::{Setting, lockInCall, signalCall, stateCall};
+use ande_primitives::{Signature, forks::ParameterChange};
 use ande_signing::remote_signer::{ForkSignal, Statement};
 use serde::{Deserialize, Serialize};
 
-use crate::{L1Block, L1Client, L1Error, TxError, TxManager, TxRequest, TxStatus};
+use crate::{
+    L1Block, L1Client, L1Error, TxError, TxManager, TxRequest, TxStatus, compat::parameter_changes,
+};
 
 /// What `AndeForks` says at a final block.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -17,6 +23,18 @@ pub struct ContractForks {
     pub locked_in: Vec<(String, u64)>,
     /// The fork that waits for a quorum.
     pub announced: Option<AnnouncedFork>,
+    /// The contract that was read.
+    #[serde(default)]
+    pub address: Address,
+    /// The changes of parameters that are locked in, in order.
+    #[serde(default)]
+    pub changes: Vec<ParameterChange>,
+    /// The settings of the announcement with their earliest time. A hard fork has none.
+    #[serde(default)]
+    pub announced_change: ParameterChange,
+    /// The earliest time that a later L1 block can lock in.
+    #[serde(default)]
+    pub horizon: Option<u64>,
 }
 
 /// A fork that the owner has announced.
@@ -34,6 +52,12 @@ pub struct AnnouncedFork {
     pub signalled: Vec<Address>,
 }
 
+/// Converts settings of the contract.
+#[must_use]
+pub fn parameter_change(time: u64, settings: &[Setting]) -> ParameterChange {
+    ParameterChange::from_keys(time, settings.iter().map(|it| (it.key, it.value)))
+}
+
 /// `AndeForks` of a chain.
 #[derive(Clone, Copy, Debug)]
 pub struct ForkContract {
@@ -44,11 +68,16 @@ pub struct ForkContract {
 }
 
 impl ForkContract {
-    /// Reads it at `block`, which must be final.
+    /// Reads it at `block`, which must be final. Skips the changes of parameters that are `known`.
     ///
     /// # Errors
     /// When the chain cannot be asked, or has no such contract of this chain at that block.
-    pub async fn read(self, client: &L1Client, block: &L1Block) -> Result<ContractForks, L1Error> {
+    pub async fn read(
+        self,
+        client: &L1Client,
+        block: &L1Block,
+        known: &ContractForks,
+    ) -> Result<ContractForks, L1Error> {
         let state = client.call(self.address, &stateCall {}, BlockId::hash(block.hash)).await?;
         if state.consensus != self.consensus {
             return Err(L1Error::WrongAnswer {
@@ -57,14 +86,30 @@ impl ForkContract {
                 reason: format!("it belongs to the consensus contract {}", state.consensus),
             });
         }
+        let horizon = block.timestamp.saturating_add(state.notice);
         let announced = AnnouncedFork {
             number: state.number,
             name: state.announced.name,
             time: state.announced.time,
-            earliest: state.announced.time.max(block.timestamp.saturating_add(state.notice)),
+            earliest: state.announced.time.max(horizon),
             signalled: state.signalled,
         };
+        let mut changes =
+            if known.address == self.address { known.changes.clone() } else { Vec::new() };
+        let announced_change = loop {
+            let read = parameter_changes(client, self.address, changes.len(), block.hash).await?;
+            let is_last =
+                read.page.is_empty() || read.count <= U256::from(changes.len() + read.page.len());
+            changes.extend(read.page.iter().map(|it| parameter_change(it.time, &it.settings)));
+            if is_last {
+                break parameter_change(announced.earliest, &read.announced);
+            }
+        };
         Ok(ContractForks {
+            address: self.address,
+            changes,
+            announced_change,
+            horizon: Some(horizon),
             block: block.number,
             locked_in: state.lockedIn.into_iter().map(|fork| (fork.name, fork.time)).collect(),
             announced: Some(announced).filter(|announced| !announced.name.is_empty()),

@@ -111,7 +111,7 @@ pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;
 pub use compat::{
-    BridgeCapabilities, ConsensusCapabilities, LimitedBridge, recovery_end,
+    BridgeCapabilities, ConsensusCapabilities, LimitedBridge, has_parameters, recovery_end,
     token_bridge_queues_debts, trace_submissions,
 };
 pub use config::{Finality, L1Config};
@@ -121,7 +121,7 @@ pub use development::{is_development_chain, is_development_chain_id};
 pub use endpoint::{Answer, EndpointStatus, Params, Standing, bounded};
 pub use error::{DeploymentError, L1Error, unless_refused};
 pub use forced::{FORCED_PAGE, read_forced};
-pub use forks::{AnnouncedFork, ContractForks, ForkContract};
+pub use forks::{AnnouncedFork, ContractForks, ForkContract, parameter_change};
 pub use launch::LaunchProgress;
 pub use log_span::LogSpan;
 pub use maintenance::{CallOutcome, MaintenanceError, MaintenanceSender};

@@ -1,16 +1,22 @@
 //! A verified connection to the consensus contract on L1.
 
+use std::time::Duration;
+
 use alloy::{
     primitives::Address,
     providers::{DynProvider, Provider as _},
     signers::local::PrivateKeySigner,
 };
 use ande_contracts::AndeConsensus::{self, AndeConsensusInstance};
+use ande_l1::L1Client;
 use ande_primitives::{Domain, ValidatorKey};
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
 use crate::{proposal::admin_of, provider::provider, send::refused};
+
+/// Timeout for one L1 request.
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection to the consensus contract.
 #[derive(Debug)]
@@ -22,6 +28,12 @@ pub struct Deployment {
 }
 
 impl Deployment {
+    /// Returns the node's L1 client for the same endpoint.
+    pub async fn client(&self) -> Result<L1Client> {
+        let chain_id = self.consensus.provider().get_chain_id().await?;
+        Ok(L1Client::new(std::slice::from_ref(&self.url), chain_id, TIMEOUT)?)
+    }
+
     /// Returns the signing domain of the contract.
     pub async fn domain(&self) -> Result<Domain> {
         let consensus = &self.consensus;

@@ -1,20 +1,14 @@
 //! Searches contract events, newest first.
 
-use std::time::Duration;
-
 use alloy::{
-    providers::Provider as _,
     rpc::types::{Filter, Log},
     sol_types::SolEvent as _,
 };
 use ande_contracts::AndeConsensus::OwnershipTransferred;
-use ande_l1::{L1Client, LogSpan};
+use ande_l1::LogSpan;
 use eyre::Result;
 
 use crate::{deployment::Deployment, text::note};
-
-/// Timeout for one L1 request.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Limits of an event search.
 #[derive(Clone, Copy, Debug)]
@@ -49,8 +43,7 @@ impl EventSearch {
         mut filter: Filter,
         mut take: impl FnMut(&Log) -> Result<Option<T>>,
     ) -> Result<Vec<T>> {
-        let chain_id = deployment.consensus.provider().get_chain_id().await?;
-        let client = L1Client::new(std::slice::from_ref(&deployment.url), chain_id, TIMEOUT)?;
+        let client = deployment.client().await?;
         // The first `OwnershipTransferred` event marks the deployment.
         filter.address.insert(*deployment.consensus.address());
         filter.topics[0].insert(OwnershipTransferred::SIGNATURE_HASH);

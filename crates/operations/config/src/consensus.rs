@@ -48,6 +48,24 @@ pub struct ConsensusTimeouts {
     pub vote: Duration,
 }
 
+/// Returns the default timeouts for proposals and for votes.
+pub(super) fn default_timeouts_ms(
+    block_time: Duration,
+    mode: Mode,
+    has_client: bool,
+) -> (u64, u64) {
+    let block_time_ms = whole_millis(block_time);
+    let two_blocks_ms = block_time_ms.saturating_mul(2);
+    if mode == Mode::Contract || has_client {
+        (two_blocks_ms.max(500), (block_time_ms / 2).clamp(100, 1_000))
+    } else if mode == Mode::Single {
+        // No other node waits for the proposal, so the timeout only limits block building.
+        (two_blocks_ms.max(NEAR_TIMEOUTS_MS.0), NEAR_TIMEOUTS_MS.1)
+    } else {
+        NEAR_TIMEOUTS_MS
+    }
+}
+
 impl Checker {
     pub(super) fn fee_recipient(&mut self, raw: &RawConsensus) -> Option<Address> {
         let text = raw.fee_recipient.as_ref()?;
@@ -68,16 +86,7 @@ impl Checker {
         mode: Mode,
         has_client: bool,
     ) -> ConsensusTimeouts {
-        let block_time_ms = whole_millis(block_time);
-        let two_blocks_ms = block_time_ms.saturating_mul(2);
-        let (propose_ms, vote_ms) = if mode == Mode::Contract || has_client {
-            (two_blocks_ms.max(500), (block_time_ms / 2).clamp(100, 1_000))
-        } else if mode == Mode::Single {
-            // No other node waits for the proposal, so the timeout only limits block building.
-            (two_blocks_ms.max(NEAR_TIMEOUTS_MS.0), NEAR_TIMEOUTS_MS.1)
-        } else {
-            NEAR_TIMEOUTS_MS
-        };
+        let (propose_ms, vote_ms) = default_timeouts_ms(block_time, mode, has_client);
         let propose_ms = raw.propose_timeout_ms.unwrap_or(propose_ms);
         let vote_ms = raw.vote_timeout_ms.unwrap_or(vote_ms);
         ConsensusTimeouts {

@@ -67,6 +67,7 @@ mod node;
 mod ops;
 mod origin;
 mod p2p;
+mod parameters;
 mod pool;
 mod reference;
 mod rpc;
@@ -100,6 +101,7 @@ pub use mode::{Mode, ModeRules};
 pub use network::{NetworkContracts, NetworkFault, NetworkFile, NetworkFileError, NetworkSettings};
 pub use node::{NodeConfig, RawConfig};
 pub use p2p::P2pConfig;
+pub use parameters::Adjustable;
 pub use reference::reference;
 pub use rpc::RpcConfig;
 #[cfg(any(test, feature = "test-support"))]

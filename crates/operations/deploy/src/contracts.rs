@@ -6,6 +6,8 @@ sol! {
     #[sol(rpc)]
     interface AndeTimelock {
         event RoleGranted(bytes32 indexed role, address indexed account, address indexed sender);
+        event RoleRevoked(bytes32 indexed role, address indexed account, address indexed sender);
+        event MinDelayChange(uint256 oldDuration, uint256 newDuration);
         event CallScheduled(
             bytes32 indexed id, uint256 indexed index, address target, uint256 value, bytes data,
             bytes32 predecessor, uint256 delay

@@ -5,7 +5,8 @@ use std::time::Duration;
 use alloy_primitives::B256;
 use ande_config::{Genesis, NodeConfig};
 use ande_l1::{
-    DeploymentError, L1Error, L1Reader, Timing, can_stage, check_timing, read_tip, unless_refused,
+    ContractConfig, DeploymentError, L1Client, L1Error, L1Reader, Timing, can_stage, check_timing,
+    read_tip, unless_refused,
 };
 use ande_primitives::{Height, with_causes};
 use ande_store::ChainReader;
@@ -121,13 +122,8 @@ async fn verify_once(
     has_data: bool,
 ) -> Result<Result<(), PreflightError>, PreflightError> {
     let contract = reader.check_deployment(config.chain.l2_chain_id, genesis_hash).await?;
-    // Without staging, validators would certify blocks that nobody can post.
     let client = reader.client().by_majority();
-    if config.batcher.needs_staging()
-        && !can_stage(&client, config.l1.consensus).await.map_err(DeploymentError::L1)?
-    {
-        return Err(DeploymentError::NoStaging.into());
-    }
+    check_staging(&client, config).await?;
     let missing = missing(reader, config).await.map_err(DeploymentError::L1)?;
     // The remaining checks concern only validators.
     if config.keys.validator.is_none() {
@@ -137,8 +133,7 @@ async fn verify_once(
         None => fees::contract_warning(&client, config).await.map_err(DeploymentError::L1)?,
         risk => risk,
     };
-    let at_best =
-        Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval);
+    let at_best = timing_at_best(config);
     let timing =
         at_best.measured(&client, config.l1.finality).await.map_err(DeploymentError::L1)?;
     let epoch_blocks = contract.rules.epoch_length();
@@ -158,6 +153,34 @@ async fn verify_once(
             .and_then(|()| Ok(check_pauses(config, contract.halt_timeout)?))
             .and_then(|()| risk.map_or(Ok(()), |risk| Err(PreflightError::UnsafeContract(risk)))),
     })
+}
+
+/// Repeats the checks that depend on the block time and on the settings of batches.
+pub(crate) async fn check_pace(
+    reader: &L1Reader,
+    config: &NodeConfig,
+    contract: &ContractConfig,
+) -> Result<(), PreflightError> {
+    let client = reader.client().by_majority();
+    check_staging(&client, config).await?;
+    missing(reader, config).await.map_err(DeploymentError::L1)?.map_or(Ok(()), Err)?;
+    let timing = timing_at_best(config).measured(&client, config.l1.finality).await;
+    check_timing(contract.rules.epoch_length(), &timing.map_err(DeploymentError::L1)?)?;
+    Ok(check_pauses(config, contract.halt_timeout)?)
+}
+
+const fn timing_at_best(config: &NodeConfig) -> Timing {
+    Timing::at_best(config.chain.block_time, config.batcher.interval, config.l1.poll_interval)
+}
+
+/// Without staging, validators would certify blocks that nobody can post.
+async fn check_staging(client: &L1Client, config: &NodeConfig) -> Result<(), DeploymentError> {
+    if config.batcher.needs_staging()
+        && !can_stage(client, config.l1.consensus).await.map_err(DeploymentError::L1)?
+    {
+        return Err(DeploymentError::NoStaging);
+    }
+    Ok(())
 }
 
 /// Rejects the [risks] of a new chain. A chain is new if this node has no data of it and the

@@ -13,7 +13,7 @@ use ande_primitives::forks::Fork;
 /// under load. The target is half of it, about 2,400 transfers.
 pub const REACHABLE_GAS_LIMIT: u64 = 100_000_000;
 /// Highest block gas limit without Osaka's cap per transaction.
-const UNCAPPED_GAS_LIMIT: u64 = 60_000_000;
+pub(crate) const UNCAPPED_GAS_LIMIT: u64 = 60_000_000;
 /// Time between the deadlines of forced transactions that were queued together: `ENTRY_PACE` of the
 /// contract.
 pub const FORCED_PACE: Duration = Duration::from_secs(5);

@@ -187,7 +187,7 @@ pub async fn open(
         .await
         .map_err(|_| SyncError::Task("opening the state"))??;
     let reader = evm.reader();
-    reader.set_forks(forks.schedule());
+    forks.apply_to(&reader);
     if client.is_some() {
         for missing in reader.missing_for_clients(forks.schedule().at(u64::MAX)) {
             warn!(missing, "the chain lacks something that external execution clients need");

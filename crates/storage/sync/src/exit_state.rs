@@ -85,13 +85,13 @@ impl ExitState {
         if oldest > height.0 {
             return Err(ExitStateError::Pruned(oldest));
         }
-        let forks = execution.forks.schedule();
+        let forks = execution.forks.clone();
         // The database must be closed while its files are copied.
         drop((evm, execution));
         let dir = config.data_dir.join(COPY_DIR);
         on_copy(&dir);
         let evm = roll_back_copy(config, dir, height).await?.ok_or_else(empty)?;
-        evm.set_forks(forks);
+        forks.apply_to(&evm);
         Ok(Self { evm, store })
     }
 

@@ -6,9 +6,11 @@ use std::{
 };
 
 use alloy_primitives::Address;
+use ande_config::NodeConfig;
 use ande_execution::EvmReader;
 use ande_l1::{L1Reader, L1View};
 use ande_net::peer::Hello;
+use ande_preflight::lacks_for_parameters;
 use ande_primitives::{
     EpochSet, Member, NodeId,
     forks::{ForkOutlook, Voter, date},
@@ -43,18 +45,22 @@ pub async fn follow_fork_contract(
     let mut forks = published.borrow().clone();
     loop {
         tokio::time::sleep(pause).await;
-        let known = forks.read.locked_in.len();
+        let (known, known_changes) = (forks.read.locked_in.len(), forks.read.changes.len());
         let is_newer = l1.borrow().final_block > forks.read.block;
         if !is_newer || !forks.read_again(&reader).await {
             continue;
         }
         // The schedule must be on disk before a signal is sent, and in the EVM before the
-        // announcement stops holding back votes.
+        // outlook's horizon moves.
         forks.store(&store).await?;
-        evm.set_forks(forks.schedule());
+        forks.apply_to(&evm);
         published.send_replace(forks.clone());
         for (fork, time) in forks.read.locked_in.iter().skip(known) {
             info!(fork, time = date(*time), "a fork is locked in; execution clients need its time");
+        }
+        for change in forks.read.changes.iter().skip(known_changes) {
+            let (values, time) = (change.describe().join(", "), date(change.time));
+            info!(values, time, "a change of parameters is locked in");
         }
     }
 }
@@ -62,8 +68,8 @@ pub async fn follow_fork_contract(
 /// Keeps the [`ForkOutlook`] of a node current, and reports it in warnings and metrics.
 #[derive(Debug)]
 pub struct ForkWatch {
-    /// The node's name.
-    pub name: String,
+    /// The node's configuration.
+    pub config: NodeConfig,
     /// Address of the node's voting key, if it has one.
     pub signer: Option<Address>,
     /// The node's database.
@@ -95,6 +101,7 @@ impl ForkWatch {
             let voters = set.as_ref().map(|set| self.voters(set, &forks)).unwrap_or_default();
             let head = self.evm.as_ref().map_or(0, |evm| evm.head().timestamp);
             let outlook = forks.outlook(head, set.as_deref(), &voters);
+            let outlook = ForkOutlook { lacks: self.lacks(&forks, head), ..outlook };
             shown = self.measure(&outlook, voters, &shown);
             let warning = outlook.warning(now_ms() / 1_000);
             if warning != logged || logged_at.elapsed() >= REMINDER_INTERVAL {
@@ -108,13 +115,24 @@ impl ForkWatch {
         }
     }
 
+    /// Names what the configuration lacks for the parameters in force, to come or announced.
+    fn lacks(&self, forks: &Forks, head: u64) -> Option<String> {
+        let parameters = forks.parameters();
+        let announced =
+            forks.read.announced.as_ref().and(forks.read.announced_change.values().ok());
+        let coming = parameters.times().filter(|time| *time > head);
+        let all = [head].into_iter().chain(coming).map(|time| parameters.at(time));
+        all.chain(announced.map(|it| parameters.at(u64::MAX).overlaid(&it)))
+            .find_map(|values| lacks_for_parameters(&self.config, &values))
+    }
+
     fn voters(&self, set: &EpochSet, forks: &Forks) -> Vec<Voter> {
         let (l1, book) = (self.l1.borrow(), self.book.borrow());
         let signalled = forks.read.announced.as_ref().map_or(&[][..], |it| &it.signalled);
         let voter = |member: &Member| {
             let hello = l1.endpoint_of(member).and_then(|it| book.get(&it.node_id));
             let (name, schedule) = if Some(member.signer) == self.signer {
-                (Some(self.name.as_str()), Some(forks.schedule().known()))
+                (Some(self.config.name.as_str()), Some(forks.schedule().known()))
             } else {
                 (hello.and_then(|it| it.plain_name()), hello.map(|it| it.forks.clone()))
             };

@@ -1,12 +1,15 @@
-//! The hard fork schedule of a node, merged from the genesis file and the fork contract, and
-//! checked against the stored blocks.
+//! A node's schedule of hard forks and parameter changes, merged from the genesis file and the fork
+//! contract, and checked against the stored blocks.
 
 use ande_config::NodeConfig;
-use ande_execution::{EvmGenesis, Payload, state::StateOptions};
+use ande_execution::{EvmGenesis, EvmReader, Payload, state::StateOptions};
 use ande_l1::{ContractForks, ForkContract, L1Error, L1Reader};
 use ande_primitives::{
     Block, EpochSet, Height,
-    forks::{Announcement, ChangeList, Fork, ForkOutlook, ForkSchedule, Voter, date},
+    forks::{
+        Announcement, ChangeList, Fork, ForkOutlook, ForkSchedule, ParameterChange,
+        ParameterSchedule, Voter, date,
+    },
     with_causes,
 };
 use ande_store::{ChainReader, Store};
@@ -33,10 +36,13 @@ impl Stored {
     }
 }
 
-/// The sources of a node's hard fork schedule.
+/// The sources of a node's schedule.
 #[derive(Clone, Debug, Default)]
 pub struct Forks {
     of_genesis: ForkSchedule,
+    changes_of_genesis: Vec<ParameterChange>,
+    /// The changes of both sources, accumulated.
+    parameters: ParameterSchedule,
     /// The fork contract. `None` if the genesis names no contract or the chain has no L1.
     pub contract: Option<ForkContract>,
     /// The last response of the fork contract.
@@ -44,6 +50,24 @@ pub struct Forks {
 }
 
 impl Forks {
+    /// Merges the schedule of a genesis file with a response of the contract.
+    pub fn new(genesis: &EvmGenesis, contract: Option<ForkContract>, read: ContractForks) -> Self {
+        let mut forks = Self {
+            of_genesis: genesis.forks().clone(),
+            changes_of_genesis: genesis.parameters().to_vec(),
+            contract,
+            ..Self::default()
+        };
+        forks.adopt(read);
+        forks
+    }
+
+    fn adopt(&mut self, read: ContractForks) {
+        self.parameters =
+            ParameterSchedule::new(self.changes_of_genesis.iter().chain(&read.changes));
+        self.read = read;
+    }
+
     /// Loads the schedule before the state is opened. If stored blocks were executed under other
     /// rules than the schedule gives them, rolls the state back, so that replaying those blocks
     /// validates them.
@@ -60,12 +84,9 @@ impl Forks {
         let stored = Stored::decode(store.meta(KEY).await?)?;
         let (before, read) = stored.map(|it| (it.schedule, it.read)).unzip();
         let address = genesis.fork_contract().filter(|_| config.settles());
-        let mut forks = Self {
-            of_genesis: genesis.forks().clone(),
-            contract: address
-                .map(|address| ForkContract { address, consensus: config.l1.consensus }),
-            read: read.unwrap_or_default(),
-        };
+        let contract =
+            address.map(|address| ForkContract { address, consensus: config.l1.consensus });
+        let mut forks = Self::new(genesis, contract, read.unwrap_or_default());
         if forks.contract.is_some() {
             match forks.read_newer(&L1Reader::connect(config.l1.clone())?).await {
                 Ok(_) => {}
@@ -77,7 +98,7 @@ impl Forks {
                 Err(error) => warn_unread(&error),
             }
         } else {
-            forks.read.announced = None;
+            (forks.read.announced, forks.read.horizon) = (None, None);
         }
         if let Some(tip) = store.tip().await? {
             check_resets(genesis, before.as_ref(), &tip.block)?;
@@ -100,7 +121,7 @@ impl Forks {
             None if genesis.fork_contract().is_some() => return Ok(()),
             None => (None, ContractForks::default()),
         };
-        let forks = Self { of_genesis: genesis.forks().clone(), contract: None, read };
+        let forks = Self::new(genesis, None, read);
         check_resets(genesis, before.as_ref(), &tip.block)?;
         check_tip(before.as_ref(), &forks.schedule(), &tip.block)
     }
@@ -111,18 +132,34 @@ impl Forks {
         self.schedule_with(&self.read)
     }
 
+    /// Returns the values of the parameters by time.
+    pub const fn parameters(&self) -> &ParameterSchedule {
+        &self.parameters
+    }
+
+    /// Has the EVM execute blocks by this schedule.
+    pub(crate) fn apply_to(&self, evm: &EvmReader) {
+        evm.set_schedule(self.schedule(), &self.parameters);
+    }
+
     /// Returns the outlook of a node whose newest block has the timestamp `head`.
     pub fn outlook(&self, head: u64, set: Option<&EpochSet>, voters: &[Voter]) -> ForkOutlook {
         let announced = self.read.announced.as_ref();
         let announced =
             announced.map(|it| Announcement { fork: it.name.clone(), earliest: it.earliest });
-        ForkOutlook::new(self.schedule(), announced, head, voters, |weight| {
+        // A response that an earlier release has stored has only the announcement's time.
+        let horizon = self.read.horizon.or(announced.as_ref().map(|it| it.earliest));
+        let mut outlook = ForkOutlook::new(self.schedule(), announced, head, voters, |weight| {
             set.is_some_and(|set| set.quorum.is_reached(weight, set.committee.total_weight()))
-        })
+        });
+        let changes = [&self.changes_of_genesis[..], &self.read.changes].concat();
+        outlook.describe(&changes, &self.read.announced_change);
+        ForkOutlook { horizon, ..outlook }
     }
 
     fn schedule_with(&self, read: &ContractForks) -> ForkSchedule {
-        read.locked_in.iter().fold(self.of_genesis.clone(), |all, (name, time)| {
+        let all = self.of_genesis.clone().with_parameters(&read.changes);
+        read.locked_in.iter().fold(all, |all, (name, time)| {
             let earlier = all.time_of(name).map_or(*time, |other| other.min(*time));
             all.with(name, earlier)
         })
@@ -140,6 +177,12 @@ impl Forks {
         times.find(|(name, time)| then.time_of(name) != Some(*time))
     }
 
+    /// Returns a locked-in change of parameters that a replaced contract and the genesis file both lack.
+    fn change_taken_back(&self, read: &ContractForks) -> Option<&ParameterChange> {
+        let is_kept = |it| read.changes.contains(it) || self.changes_of_genesis.contains(it);
+        self.read.changes.iter().find(|change| !is_kept(change))
+    }
+
     /// Reads the contract at the latest final L1 block. Returns whether that gave a newer response.
     pub(crate) async fn read_again(&mut self, reader: &L1Reader) -> bool {
         self.read_newer(reader).await.inspect_err(warn_unread).unwrap_or(false)
@@ -148,21 +191,24 @@ impl Forks {
     async fn read_newer(&mut self, reader: &L1Reader) -> Result<bool, L1Error> {
         let Some(contract) = self.contract else { return Ok(false) };
         let client = reader.client().by_majority();
-        let read = contract.read(&client, &reader.final_block().await?).await?;
+        let read = contract.read(&client, &reader.final_block().await?, &self.read).await?;
         if read.block <= self.read.block {
             return Ok(false);
         }
-        if let Some((fork, time)) = self.taken_back(&read) {
+        let fork =
+            self.taken_back(&read).map(|(fork, time)| format!("set config.{fork}Time = {time}"));
+        let change = self.change_taken_back(&read).map(ParameterChange::to_entry);
+        if let Some(remedy) = fork.or(change.map(|it| format!("add {it} to config.parameters"))) {
             return Err(L1Error::WrongAnswer {
                 address: contract.address,
                 call: "state()",
                 reason: format!(
-                    "it lacks a fork that the previous fork contract locked in; set \
-                     config.{fork}Time = {time} in the genesis file"
+                    "it lacks a change that the previous fork contract locked in; {remedy} in the \
+                     genesis file"
                 ),
             });
         }
-        self.read = read;
+        self.adopt(read);
         Ok(true)
     }
 
@@ -287,6 +333,7 @@ pub(crate) mod tests {
     use ande_config::usable;
     use ande_execution::BridgeLink;
     use ande_membership::test_support::{chain, identity};
+    use ande_primitives::forks::Parameter;
     use serde_json::{Value, json};
 
     use super::*;
@@ -309,7 +356,7 @@ pub(crate) mod tests {
             ..ContractForks::default()
         };
         let of_genesis = ForkSchedule::default().with(Fork::Osaka.name(), 100);
-        let forgotten = Forks { of_genesis, read: osaka(900), contract: None };
+        let forgotten = Forks { of_genesis, read: osaka(900), ..Forks::default() };
         assert_eq!(forgotten.schedule().at(100), Fork::Osaka);
         assert_eq!(forgotten.taken_back(&ContractForks::default()), None);
 
@@ -318,6 +365,36 @@ pub(crate) mod tests {
         for other in [ContractForks::default(), osaka(900)] {
             assert_eq!(replaced.taken_back(&other), Some(("osaka", 100)));
         }
+    }
+
+    #[test]
+    fn a_change_of_the_contract_and_its_copy_in_the_genesis_give_one_schedule() {
+        let change = ParameterChange::from_keys(100, [(Parameter::BlockTime.key(), 500)]);
+        let read = ContractForks { changes: vec![change.clone()], ..ContractForks::default() };
+        let mut copied: Value = serde_json::from_str(GENESIS).unwrap();
+        copied["config"]["parameters"] = json!([change.to_entry()]);
+        let [plain, copied] =
+            [GENESIS, &copied.to_string()].map(|it| EvmGenesis::from_json(it).unwrap());
+        let all = [(&plain, read.clone()), (&copied, read), (&copied, ContractForks::default())]
+            .map(|(genesis, read)| Forks::new(genesis, None, read));
+        for forks in &all {
+            assert_eq!(forks.schedule(), all[0].schedule());
+            let at = |time| forks.parameters().at(time).get(Parameter::BlockTime);
+            assert_eq!([99, 100].map(at), [None, Some(500)]);
+            assert_eq!(forks.outlook(0, None, &[]).upgrades[0].changes, ["blockTimeMs = 500"]);
+        }
+        assert_eq!(all[0].change_taken_back(&ContractForks::default()), Some(&change));
+        assert_eq!(all[1].change_taken_back(&ContractForks::default()), None);
+    }
+
+    #[test]
+    fn an_announcement_that_an_earlier_release_stored_still_holds_blocks_back() {
+        let stored = json!({ "schedule": {}, "read": { "block": 7, "locked_in": [], "announced": {
+            "number": 1, "name": "osaka", "time": 500, "earliest": 600, "signalled": [],
+        } } });
+        let read = Stored::decode(Some(stored.to_string().into())).unwrap().unwrap().read;
+        let outlook = Forks { read, ..Forks::default() }.outlook(0, None, &[]);
+        assert_eq!([599, 600].map(|time| outlook.refusal(time).is_some()), [false, true]);
     }
 
     #[tokio::test]
@@ -335,7 +412,7 @@ pub(crate) mod tests {
         std::assert_matches!(unread, Err(SyncError::UnreadForks(_)));
 
         let locked_in = vec![(Fork::Prague.name().to_owned(), 500)];
-        let read = ContractForks { block: 7, locked_in, announced: None };
+        let read = ContractForks { block: 7, locked_in, ..ContractForks::default() };
         Forks { read, ..Forks::default() }.store(&store).await.unwrap();
         let forks = Forks::open(&genesis, &kept, &config, &store).await.unwrap();
         assert_eq!(forks.schedule().at(500), Fork::Prague);

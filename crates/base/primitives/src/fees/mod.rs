@@ -24,6 +24,7 @@ pub use fund::{
     AndeFees::{Closing, Refund, Report, Settlement},
     Costs, Cursor, FUND, FundState,
 };
+pub(crate) use params::number;
 pub use params::{FEE_RULES_VERSION, FeeParams};
 pub use pricing::{Pricing, Tally};
 pub use schedule::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT, step_gas_limit};

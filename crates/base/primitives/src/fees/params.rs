@@ -1,13 +1,11 @@
 //! The parameters of the fee rules.
 
-use std::ops::RangeInclusive;
-
 use alloy_primitives::{Address, U64, U128};
 use serde::{Deserialize, Deserializer};
 
+use crate::forks::{Parameter, ParameterValues};
+
 const GWEI: u64 = 1_000_000_000;
-/// The longest wait of a batch that keeps its forced transactions within their deadline.
-const MAX_IDLE_INTERVAL_MS: u64 = 1_200_000;
 
 /// The version of the fee rules that new chains get.
 pub const FEE_RULES_VERSION: u64 = 2;
@@ -70,7 +68,7 @@ impl Default for FeeParams {
             doubling: 120,
             reserve: 2 * 10u128.pow(18),
             surplus_to: Address::ZERO,
-            idle_interval_ms: MAX_IDLE_INTERVAL_MS,
+            idle_interval_ms: *Parameter::IdleInterval.range().end() as u64,
             report_blocks: 32,
             notice: 60,
             max_l1_tip: GWEI / 20,
@@ -81,24 +79,44 @@ impl Default for FeeParams {
 impl FeeParams {
     /// Names the first parameter that is out of its range.
     pub(crate) fn check(&self) -> Result<(), String> {
-        let ranges: [(&str, u64, RangeInclusive<u64>); 10] = [
-            ("version", self.version, 1..=FEE_RULES_VERSION),
-            ("minFee", self.min_fee, 1..=10_000 * GWEI),
-            ("batchGas", self.batch_gas, 21_000..=1_000_000_000),
-            ("gasTarget", self.gas_target, 100_000..=1_000_000_000_000),
-            ("byteTarget", self.byte_target, 1_000..=1_000_000_000),
-            ("doubling", self.doubling, 1..=86_400),
-            ("idleIntervalMs", self.idle_interval_ms, 0..=MAX_IDLE_INTERVAL_MS),
-            ("reportBlocks", self.report_blocks, 1..=1_024),
-            ("notice", self.notice, 0..=3_600),
-            ("maxL1Tip", self.max_l1_tip, 0..=1_000 * GWEI),
-        ];
-        match ranges.into_iter().find(|(_, value, range)| !range.contains(value)) {
-            Some((key, value, range)) => {
-                Err(format!("{key} is {value}; use {} to {}", range.start(), range.end()))
-            }
-            None => Ok(()),
+        if !(1..=FEE_RULES_VERSION).contains(&self.version) {
+            return Err(format!("version is {}; use 1 to {FEE_RULES_VERSION}", self.version));
         }
+        self.values().iter().try_for_each(|(parameter, value)| parameter.check(value))
+    }
+
+    /// Returns the values of the parameters that the owner can change.
+    #[must_use]
+    pub fn values(mut self) -> ParameterValues {
+        let mut values = ParameterValues::default();
+        values.set(Parameter::Reserve, self.reserve);
+        for (parameter, field) in self.numbers() {
+            values.set(parameter, (*field).into());
+        }
+        values
+    }
+
+    /// Lays changed parameters over these.
+    pub(crate) fn overlaid(mut self, changed: &ParameterValues) -> Self {
+        self.reserve = changed.get(Parameter::Reserve).unwrap_or(self.reserve);
+        for (parameter, field) in self.numbers() {
+            *field = changed.number(parameter).unwrap_or(*field);
+        }
+        self
+    }
+
+    const fn numbers(&mut self) -> [(Parameter, &mut u64); 9] {
+        [
+            (Parameter::MinFee, &mut self.min_fee),
+            (Parameter::BatchGas, &mut self.batch_gas),
+            (Parameter::GasTarget, &mut self.gas_target),
+            (Parameter::ByteTarget, &mut self.byte_target),
+            (Parameter::Doubling, &mut self.doubling),
+            (Parameter::IdleInterval, &mut self.idle_interval_ms),
+            (Parameter::ReportBlocks, &mut self.report_blocks),
+            (Parameter::Notice, &mut self.notice),
+            (Parameter::MaxL1Tip, &mut self.max_l1_tip),
+        ]
     }
 
     /// Encodes all parameters, so that nodes can compare a hash of them.

@@ -6,16 +6,16 @@ use alloy_primitives::{hex, keccak256};
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-use crate::fees::{FeeParams, params::number};
+use crate::{
+    fees::{FeeParams, number},
+    forks::{Parameter, ParameterSchedule, entries},
+};
 
 /// The lowest gas limit of a chain with fees, and of a scheduled change. It fits the largest
 /// transaction of Osaka beside a closing call.
 pub const MIN_SCHEDULED_GAS_LIMIT: u64 = 20_000_000;
-const MAX_SCHEDULED_GAS_LIMIT: u64 = 100_000_000_000;
-/// Maximum number of entries in each list. Nodes exchange at most 64 forks and changes.
+/// Maximum number of entries in each list.
 const MAX_ENTRIES: usize = 24;
-/// A time from here on is in milliseconds by mistake.
-const MAX_TIME: u64 = 1_000_000_000_000;
 
 /// `config.fees` and `config.gasLimits` of a genesis file, by time. Clones share the entries.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -42,7 +42,7 @@ impl FeeSchedule {
     pub fn with_fees(self, list: &Value, begins: u64) -> Result<Self, String> {
         let (mut earlier, mut resets) = (Map::new(), BTreeMap::new());
         let (mut is_interrupted, mut resumed_at) = (false, 0);
-        let fees = entries(list, begins, |time, mut entry| {
+        let fees = entries(list, begins, MAX_ENTRIES, |time, mut entry| {
             if !is_enabled(&mut entry)? {
                 is_interrupted = !resets.is_empty();
                 return Ok(None);
@@ -69,15 +69,33 @@ impl FeeSchedule {
     /// # Errors
     /// The first entry that is invalid, with the reason.
     pub fn with_gas_limits(self, list: &Value, begins: u64) -> Result<Self, String> {
-        let (least, most) = (MIN_SCHEDULED_GAS_LIMIT, MAX_SCHEDULED_GAS_LIMIT);
-        let gas_limits = entries(list, begins, |_, entry| {
+        let gas_limits = entries(list, begins, MAX_ENTRIES, |_, entry| {
             let entry = GasLimitEntry::deserialize(entry).map_err(|error| error.to_string())?;
-            match entry.gas_limit {
-                limit if (least..=most).contains(&limit) => Ok(limit),
-                limit => Err(format!("gasLimit is {limit}; use {least} to {most}")),
-            }
+            Parameter::GasLimit.check(entry.gas_limit.into()).map(|()| entry.gas_limit)
         })?;
         Ok(Self { gas_limits: Arc::new(gas_limits), ..self })
+    }
+
+    /// Lays changed parameters over the entries (rule F17). They never switch fees on or off.
+    #[must_use]
+    pub fn with_parameters(&self, parameters: &ParameterSchedule) -> Self {
+        let fees = |time| self.at(time).map(|params| params.overlaid(&parameters.at(time)));
+        let gas_limit =
+            |time| parameters.at(time).number(Parameter::GasLimit).or(self.target_gas_limit(time));
+        let (mut all_fees, mut gas_limits) = (BTreeMap::new(), BTreeMap::new());
+        all_fees.extend(self.fees.keys().map(|&time| (time, fees(time))));
+        gas_limits
+            .extend(self.gas_limits.keys().filter_map(|&time| Some((time, gas_limit(time)?))));
+        for time in parameters.times() {
+            let before = time.checked_sub(1);
+            if fees(time) != before.and_then(fees) {
+                all_fees.insert(time, fees(time));
+            }
+            if gas_limit(time) != before.and_then(gas_limit) {
+                gas_limits.extend(gas_limit(time).map(|limit| (time, limit)));
+            }
+        }
+        Self { fees: Arc::new(all_fees), gas_limits: Arc::new(gas_limits), ..self.clone() }
     }
 
     /// Returns the parameters that are scheduled for a block with this timestamp.
@@ -147,39 +165,15 @@ fn change(time: u64, content: &[u8]) -> (String, u64) {
     (hex::encode(&keccak256([&time.to_be_bytes(), content].concat())[..6]), time)
 }
 
-/// Reads a list of objects with ascending times. A time up to `begins` becomes 0, so that files
-/// which mean the same compare equal.
-fn entries<T>(
-    list: &Value,
-    begins: u64,
-    mut read: impl FnMut(u64, Map<String, Value>) -> Result<T, String>,
-) -> Result<BTreeMap<u64, T>, String> {
-    let list = Vec::<Map<String, Value>>::deserialize(list)
-        .map_err(|_| r#"write a list of objects, such as [{"time": 0, ...}]"#)?;
-    if list.len() > MAX_ENTRIES {
-        return Err(format!("the list has {} entries; the maximum is {MAX_ENTRIES}", list.len()));
-    }
-    let mut entries = BTreeMap::new();
-    for (index, mut entry) in list.into_iter().enumerate() {
-        let wrong = |problem: String| format!("entry {}: {problem}", index + 1);
-        let time = entry.remove("time").and_then(|time| number(time).ok());
-        let time = time.filter(|time| *time < MAX_TIME);
-        let time = time.ok_or_else(|| wrong("it needs a time, in Unix seconds".into()))?;
-        let time = if time <= begins { 0 } else { time };
-        if entries.last_key_value().is_some_and(|(last, _)| *last >= time) {
-            return Err(wrong("its time must be later than that of the entry before".into()));
-        }
-        entries.insert(time, read(time, entry).map_err(wrong)?);
-    }
-    Ok(entries)
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
     use serde_json::json;
 
     use super::*;
+    use crate::forks::ParameterChange;
+
+    const MAX_SCHEDULED_GAS_LIMIT: u64 = *Parameter::GasLimit.range().end() as u64;
 
     fn fees(list: &Value) -> Result<FeeSchedule, String> {
         FeeSchedule::default().with_fees(list, 50)
@@ -219,6 +213,34 @@ mod tests {
         assert_eq!(at, [old, kept, resumed, FeeParams { notice: 6, ..resumed }]);
         assert_eq!(schedule.reset_keys(100), ["batchGas"]);
         assert!([200, 300, 500].iter().all(|time| schedule.reset_keys(*time).is_empty()));
+    }
+
+    #[test]
+    fn a_changed_parameter_outlasts_later_entries_and_switches_nothing_on() {
+        let entries = fees(&json!([
+            { "time": 100, "version": 2, "minFee": 5, "notice": 1 },
+            { "time": 300, "minFee": 6, "notice": 2 },
+            { "time": 400, "enabled": false },
+        ]));
+        let changes = json!([
+            { "time": 60, "doubling": 9 },
+            { "time": 200, "minFee": 7, "gasLimit": 30_000_000 },
+            { "time": 250, "blockTimeMs": 500 },
+            { "time": 500, "minFee": 8 },
+        ]);
+        let changes = ParameterSchedule::new(&ParameterChange::list(&changes, 0).unwrap());
+        let schedule = entries.unwrap().with_parameters(&changes);
+        let at = |time| schedule.at(time).map(|it| (it.min_fee, it.notice, it.doubling));
+        assert_eq!(
+            [60, 100, 199, 200, 300, 400, 500].map(at),
+            [None, Some((5, 1, 9)), Some((5, 1, 9)), Some((7, 1, 9)), Some((7, 2, 9)), None, None]
+        );
+        assert_eq!(
+            [199, 200].map(|time| schedule.target_gas_limit(time)),
+            [None, Some(30_000_000)]
+        );
+        assert_eq!(schedule.fee_changes().map(|it| it.1).collect::<Vec<_>>(), [100, 200, 300, 400]);
+        assert_eq!(schedule.gas_limit_changes().count(), 1);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::{cmp::Reverse, collections::BTreeSet, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use crate::forks::{ChangeList, ForkSchedule, date};
+use crate::forks::{ChangeList, ForkSchedule, ParameterChange, date};
 
 /// Maximum number of upgrades that are reported, because any validator can invent some.
 const MAX_UPGRADES: usize = 16;
@@ -38,6 +38,8 @@ pub struct Announcement {
 pub struct Upgrade {
     /// Name of the fork.
     pub fork: String,
+    /// The new values, as in `minFee = 20000000`, if this is a change of parameters that this node has.
+    pub changes: Vec<String>,
     /// Activation time.
     pub time: u64,
     /// Whether the fork is only announced, and is postponed until a quorum is ready.
@@ -61,7 +63,8 @@ impl fmt::Display for Upgrade {
         let ready = self.ready.len();
         let all = ready + self.not_ready.len() + self.unheard.len();
         write!(f, "{ready} of {all} validators ({} % of the stake) ", self.ready_percent)?;
-        write!(f, "are ready for {} at {}", self.fork, date(self.time))?;
+        let what = if self.changes.is_empty() { &self.fork } else { &self.changes.join(", ") };
+        write!(f, "are ready for {what} at {}", date(self.time))?;
         if self.is_announced {
             f.write_str(" or later: it is postponed until a quorum is ready")?;
         }
@@ -101,6 +104,11 @@ pub struct ForkOutlook {
     pub upgrades: Vec<Upgrade>,
     /// When this node stops unless an operator acts.
     pub stop: Option<Stop>,
+    /// The first timestamp whose rules the contract can still change, according to this node's view
+    /// of L1. The node takes part in no block from then on. `None` without a contract.
+    pub horizon: Option<u64>,
+    /// What this node's configuration lacks for a scheduled change of parameters.
+    pub lacks: Option<String>,
 }
 
 impl ForkOutlook {
@@ -128,7 +136,20 @@ impl ForkOutlook {
             reason: format!("this binary does not support {fork}; install a newer one"),
         });
         let stop = unknown.into_iter().chain(set.parting(&schedule)).min_by_key(|stop| stop.time);
-        Self { schedule, announced, upgrades, stop }
+        Self { schedule, announced, upgrades, stop, horizon: None, lacks: None }
+    }
+
+    /// Adds the new values to the upgrades that are one of these changes, or the `announced` one.
+    pub fn describe(&mut self, changes: &[ParameterChange], announced: &ParameterChange) {
+        for upgrade in &mut self.upgrades {
+            let is_same =
+                |it: &&ParameterChange| it.time == upgrade.time && it.name() == upgrade.fork;
+            let change =
+                if upgrade.is_announced { Some(announced) } else { changes.iter().find(is_same) };
+            if let Some(change) = change {
+                upgrade.changes = change.describe();
+            }
+        }
     }
 
     /// Returns why this node rejects a block with this timestamp, or `None` if it does not.
@@ -137,18 +158,19 @@ impl ForkOutlook {
         if let Some(stop) = self.stop.as_ref().filter(|stop| stop.time <= timestamp) {
             return Some(stop.to_string());
         }
-        let announced = self.announced.as_ref().filter(|it| it.earliest <= timestamp)?;
+        let horizon = self.horizon.filter(|horizon| *horizon <= timestamp)?;
         Some(format!(
-            "{} may have begun at {}; this node waits for a newer final L1 block",
-            announced.fork,
-            date(announced.earliest)
+            "the rules may have changed on L1 from {}, so this node waits for a newer final L1 \
+             block; check l1.rpc_urls",
+            date(horizon)
         ))
     }
 
     /// Returns the warning that the operator needs at time `now`, if any.
     #[must_use]
     pub fn warning(&self, now: u64) -> Option<String> {
-        self.refusal(now).or_else(|| self.stop.as_ref().map(Stop::to_string))
+        let stop = || self.stop.as_ref().map(Stop::to_string);
+        self.refusal(now).or_else(stop).or_else(|| self.lacks.clone())
     }
 }
 
@@ -164,7 +186,9 @@ impl Set<'_> {
 
     fn upgrades(&self, own: &ForkSchedule, head: u64) -> Vec<Upgrade> {
         let theirs = self.voters.iter().filter_map(|voter| voter.schedule.as_ref());
-        let named: BTreeSet<_> = theirs.chain([own]).flat_map(ForkSchedule::iter).collect();
+        let is_foreign = |(fork, time): &(&str, u64)| own.time_of(fork) != Some(*time);
+        let foreign = theirs.flat_map(|it| it.iter().filter(is_foreign).take(MAX_UPGRADES));
+        let named: BTreeSet<_> = foreign.chain(own.iter()).collect();
         let mut upgrades: Vec<Upgrade> = named
             .into_iter()
             .map(|(fork, time)| Upgrade {
@@ -216,6 +240,10 @@ impl Set<'_> {
         })?;
         let upgrade = self.scheduled(fork, time);
         let reason = match (ChangeList::from_name(fork), own.time_of(fork) == Some(time)) {
+            (Some(ChangeList::Parameters), _) => format!(
+                "{upgrade}. Check that all nodes read L1, and have the same \
+                 config.forkContractAddress and config.parameters in their genesis files"
+            ),
             (Some(list), _) => format!(
                 "{upgrade}, and the others lack that entry of config.{} or have another one. Give \
                  all nodes the same list in their genesis files, and a binary that supports it",
@@ -299,9 +327,8 @@ mod tests {
         let unknown = outlook(old().with("amsterdam", AT), 1, [None, None, None, None]);
         assert_eq!(unknown.refusal(AT - 1), None);
         assert!(unknown.refusal(AT).unwrap().contains("does not support amsterdam"));
-        let announced = Announcement { fork: "osaka".into(), earliest: AT };
-        let open = ForkOutlook::new(old(), Some(announced), 1, &[], |_| false);
+        let open = ForkOutlook { horizon: Some(AT), ..ForkOutlook::default() };
         assert_eq!(open.warning(AT - 1), None);
-        assert!(open.refusal(AT).unwrap().starts_with("osaka may have begun"));
+        assert!(open.refusal(AT).unwrap().contains("waits for a newer final L1 block"));
     }
 }

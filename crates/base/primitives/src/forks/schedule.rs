@@ -7,10 +7,11 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::forks::Fork;
+use crate::forks::{Fork, ParameterChange, changes::MAX_CHANGES};
 
-/// Maximum number of forks in a decoded schedule.
-const MAX_FORKS: usize = 64;
+/// Maximum number of names in a decoded schedule. The genesis file and the contract can each have
+/// the most changes of parameters.
+const MAX_FORKS: usize = 64 + 2 * MAX_CHANGES;
 /// Maximum length of a fork name in bytes.
 const MAX_NAME_BYTES: usize = 32;
 /// The first time whose year has more than four digits.
@@ -25,13 +26,19 @@ pub enum ChangeList {
     Fees,
     /// `config.gasLimits`
     GasLimits,
+    /// `config.parameters`, and the contract's changes of parameters
+    Parameters,
 }
 
 impl ChangeList {
-    const fn prefix(self) -> &'static str {
+    /// Every list.
+    pub const ALL: [Self; 3] = [Self::Fees, Self::GasLimits, Self::Parameters];
+
+    pub(super) const fn prefix(self) -> &'static str {
         match self {
             Self::Fees => "fees",
             Self::GasLimits => "gaslimit",
+            Self::Parameters => "params",
         }
     }
 
@@ -41,13 +48,14 @@ impl ChangeList {
         match self {
             Self::Fees => "fees",
             Self::GasLimits => "gasLimits",
+            Self::Parameters => "parameters",
         }
     }
 
     /// Returns the list that a name in a schedule belongs to, or `None` for a fork.
     #[must_use]
     pub fn from_name(name: &str) -> Option<Self> {
-        [Self::Fees, Self::GasLimits].into_iter().find(|list| name.starts_with(list.prefix()))
+        Self::ALL.into_iter().find(|list| name.starts_with(list.prefix()))
     }
 }
 
@@ -79,6 +87,13 @@ impl ForkSchedule {
         changes: impl Iterator<Item = (String, u64)>,
     ) -> Self {
         self.0.extend(changes.map(|(hash, time)| (format!("{}{hash}", list.prefix()), time)));
+        self
+    }
+
+    /// Adds changes of parameters.
+    #[must_use]
+    pub fn with_parameters(mut self, changes: &[ParameterChange]) -> Self {
+        self.0.extend(changes.iter().map(|change| (change.name(), change.time)));
         self
     }
 

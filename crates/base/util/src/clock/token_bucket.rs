@@ -19,6 +19,12 @@ impl TokenBucket {
         Self { per_second: f64::from(per_second), burst, tokens: burst, filled: now }
     }
 
+    /// Takes over the rate and the burst of another bucket, and keeps its own tokens.
+    pub const fn follow(&mut self, other: Self) -> &mut Self {
+        (self.per_second, self.burst) = (other.per_second, other.burst);
+        self
+    }
+
     /// Tokens there are now; below zero after a charge of more than there were.
     pub fn available(&mut self, now: Instant) -> f64 {
         let elapsed = now.saturating_duration_since(self.filled).as_secs_f64();

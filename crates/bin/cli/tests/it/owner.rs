@@ -246,6 +246,11 @@ async fn a_safe_governs_through_the_timelock_as_the_page_describes() {
         ("set mode=standing", "mode must be"),
         ("set minValidators=3", "the bridge stops withdrawals"),
         ("set minStake=1 min-stake=2", "given twice"),
+        ("set minFee=1", "no effect on a chain without fees"),
+        ("set gasLimit=5", "gasLimit must be from 20000000 to 1000000000"),
+        ("set batchIntervalMs=20m", "the chain would wait for L1 in every epoch"),
+        ("set minStake=2 --at 1803902400", "takes no --at"),
+        ("set gasLimit=30000000 --at 1803902400000", "the time must be from"),
         ("schedule-fork osaka --at 2020-01-01T00:00:00Z", "in the past"),
         ("schedule-fork osaka --at 1803902400000", "the time must be from"),
         ("schedule-fork prague --at 1803902400", "already activates prague"),
@@ -290,6 +295,14 @@ async fn a_key_schedules_and_executes_every_task() {
     assert_eq!(consensus.guardian().call().await.unwrap(), NEWCOMER);
     let time = ande_util::clock::now_ms() / 1_000 + 100 * 86_400;
     complete(&format!("schedule-fork osaka --at {time}")).await;
+    complete("cancel-fork").await;
+    complete("set gasLimit=50000000 batchData=calldata").await;
+    let shown = chain.text("owner show --network network.json");
+    assert!(
+        shown.contains("auto, then calldata from 20") && shown.contains("once a quorum"),
+        "{shown}"
+    );
+    chain.rejects("set gasLimit=40000000 --key owner.key", "run `ande owner cancel-fork`");
     complete("cancel-fork").await;
     complete("open-registration").await;
     assert!(!consensus.config().call().await.unwrap().permissioned);
@@ -353,4 +366,16 @@ async fn an_owner_without_a_timelock_calls_directly() {
     assert!(chain.text(list).contains("http://127.0.0.1:1"));
     chain.l1.rpc("anvil_setChainId", (5,)).await;
     assert!(chain.run(list).2.contains("serves chain 5"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nodes_can_run_with_every_value_that_the_contract_allows() {
+    let chain = Chain::start().await;
+    let forks = AndeForks::deploy(chain.l1.bank(), chain.l1.consensus, 1).await.unwrap();
+    for parameter in ande_primitives::forks::Parameter::ALL {
+        let bounds = forks.bounds(parameter.key()).call().await.unwrap();
+        for bound in [bounds.min, bounds.max] {
+            assert_eq!(parameter.check(bound.to()), Ok(()));
+        }
+    }
 }

@@ -16,6 +16,7 @@ use ande_net::peer::PeerClient;
 use ande_preflight::check_posting_key;
 use ande_rpc::{AttestationSource, Draining};
 use ande_sync::follow_fork_contract;
+use ande_util::clock::Scheduled;
 use futures::{TryFutureExt as _, future::OptionFuture};
 use tokio_util::sync::CancellationToken;
 
@@ -46,14 +47,14 @@ pub(super) async fn start(
 ) -> Result<Signers, NodeError> {
     let Node { config, keys, store, .. } = node;
     let Settlement { client, pace, reader, check, .. } = settlement;
-    let rules = config.batcher.cut_rules();
-    follow_cut_rules(store, &rules, &*node.signer()).await?;
+    follow_cut_rules(store, &config.batcher.cut_rules(), &*node.signer()).await?;
+    let evm = chain.execution.reader();
     let ledger = Ledger::new(
         store.clone(),
         config.chain.l2_chain_id,
         node.block_zero.hash(),
-        rules,
-        chain.execution.reader().map(|evm| evm.fee_schedule().clone()).unwrap_or_default(),
+        node.scheduled(|it| it.batcher.cut_rules()),
+        Scheduled::new(move |time| evm.as_ref()?.fee_schedule().at(time).copied()),
         keys.signer().unwrap_or_default(),
         chain.batch_room.clone(),
     );
@@ -111,7 +112,7 @@ pub(super) async fn start(
         );
         services.spawn_until_stop("posting account", sampling);
     }
-    validator_duties::start(node, chain, &transactions, &ledger, voter.is_some(), services);
+    validator_duties::start(node, chain, &transactions, &ledger, voter.is_some(), services)?;
     let keeper = posts.then(|| {
         let sender = MaintenanceSender {
             validator: node.signer().address(),
@@ -127,7 +128,7 @@ pub(super) async fn start(
     let posted =
         PostedData::new(ledger.clone(), &client, blobs.clone(), layer.clone(), config.domain());
     let batcher = Batcher::new(
-        BatcherConfig { enabled: posts, ..config.batcher },
+        node.scheduled(|it| it.batcher).map(move |it| BatcherConfig { enabled: posts, ..it }),
         BatcherParts {
             ledger,
             service: checkpoints.clone(),
@@ -196,7 +197,7 @@ fn start_fork_reader(
     let Node { config, store, l1, stop, .. } = node;
     let (reader, pause) = (L1Reader::connect(config.l1.clone())?, config.l1.idle_interval);
     let following =
-        follow_fork_contract(reader, l1.clone(), pause, store.clone(), evm, chain.forks.clone());
+        follow_fork_contract(reader, l1.clone(), pause, store.clone(), evm, node.forks.clone());
     let following = stop.clone().run_until_cancelled_owned(following);
     services.spawn("fork contract", async { following.await.unwrap_or(Ok(())) });
     Ok(())

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_primitives::Address;
-use ande_config::{Genesis, NodeConfig};
+use ande_config::Genesis;
 use ande_consensus_api::{BatchRoom, View};
 use ande_execution::{EvmReader, MIN_CLIENT_BLOCK_TIME};
 use ande_primitives::{
@@ -14,10 +14,7 @@ use ande_sequencer::{
     Chain, ChainParts, Gossip, GossipPace, Ingress, Membership, NextReports, Ordering, SenderCache,
     SequencerConfig, TransactionPool,
 };
-use ande_sync::{
-    Forks,
-    execution::{self, Execution},
-};
+use ande_sync::execution::{self, Execution};
 use ande_txpool::{Pool, PoolLimits};
 use tokio::sync::watch;
 
@@ -29,8 +26,6 @@ pub(super) struct ChainServices {
     pub(super) ingress: Arc<Ingress>,
     pub(super) pool: Arc<TransactionPool>,
     pub(super) execution: Execution,
-    /// The node's fork schedule, which the fork contract extends.
-    pub(super) forks: watch::Sender<Forks>,
     /// The readiness of the validators for upcoming forks.
     pub(super) outlook: watch::Sender<ForkOutlook>,
     /// The number of forced queue entries that the other validators know.
@@ -63,13 +58,14 @@ pub(super) async fn open(
     let fee_recipient = watch::Sender::new(config.fee_recipient);
     let sequencer = SequencerConfig {
         fee_recipient: fee_recipient.subscribe(),
-        ..sequencer_config(config, &genesis)
+        ..sequencer_config(node, &genesis)
     };
     let senders = Arc::new(SenderCache::new());
     let client = execution::client(config, keys.client.clone()).map_err(NodeError::Client)?;
     let for_blocks = store.clone().for_consensus();
     let execution = execution::open(genesis, client, config, &for_blocks, senders.clone()).await?;
     execution.check_state(store).await?;
+    node.forks.send_replace(execution.forks.clone());
     let limits = PoolLimits { block_gas_limit: execution.gas_limit, ..config.pool.clone() };
     let pool = Arc::new(
         TransactionPool::open(
@@ -84,7 +80,7 @@ pub(super) async fn open(
     let gossip = Gossip::spawn(
         node.peer_client.clone(),
         node.directory.targets(),
-        GossipPace { block_time: config.chain.block_time, view },
+        GossipPace { block_time: sequencer.block_time.clone(), view },
         metrics,
         node.stop.clone(),
     );
@@ -97,7 +93,6 @@ pub(super) async fn open(
             "consensus.fee_recipient takes effect with Prague; until then tips go to the signer"
         );
     }
-    let forks = watch::Sender::new(execution.forks.clone());
     let outlook = watch::Sender::new(execution.forks.outlook(u64::MAX, None, &[]));
     let shared_forced = watch::Sender::new(0);
     let (batch_room, reports) = (watch::Sender::default(), watch::Sender::default());
@@ -123,7 +118,6 @@ pub(super) async fn open(
         ingress: Arc::new(ingress),
         pool,
         execution,
-        forks,
         outlook,
         shared_forced,
         reports,
@@ -132,11 +126,12 @@ pub(super) async fn open(
     })
 }
 
-fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
+fn sequencer_config(node: &Node, genesis: &Genesis) -> SequencerConfig {
+    let config = &node.config;
     SequencerConfig {
-        block_time: config.chain.block_time,
-        heartbeat: config.chain.heartbeat,
-        max_block_bytes: config.batcher.max_block_transaction_bytes(MAX_COMMITTEE),
+        block_time: node.scheduled(|it| it.block_time),
+        heartbeat: node.scheduled(|it| it.heartbeat),
+        max_block_bytes: node.scheduled(|it| it.batcher.max_block_transaction_bytes(MAX_COMMITTEE)),
         fill_from_bytes: config.fill_from_bytes,
         max_unposted_bytes: config.max_unposted_bytes,
         // Validators can check the order inside a block only where tips have a meaning.
@@ -147,7 +142,7 @@ fn sequencer_config(config: &NodeConfig, genesis: &Genesis) -> SequencerConfig {
         takes_unprotected: genesis.takes_unprotected(),
         bridge: genesis.bridge(),
         // Some node of the cluster may have an external execution client.
-        own_second: config.chain.block_time >= MIN_CLIENT_BLOCK_TIME,
+        own_second: node.scheduled(|it| it.block_time >= MIN_CLIENT_BLOCK_TIME),
         audits_forced: config.attester.is_some(),
         forced_settling: config.l1.propagation_time(),
         ..SequencerConfig::new(config.chain.l2_chain_id)

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use ande_consensus_api::{Application, EngineError, EnginePhase, OrderingEngine, View};
-use ande_consensus_bft::{BftConfig, BftEngine};
+use ande_consensus_bft::{BftConfig, BftEngine, Timing};
 use ande_primitives::NodeId;
 use ande_signing::slashing_protection::{GatedSigner, start_up, watch_key};
 use ande_sync::{data_dir::ENGINE_DIR, follower::FollowEngine};
@@ -166,10 +166,8 @@ impl StartUp {
 fn bft_config(node: &Node) -> BftConfig {
     let Node { config, keys, .. } = node;
     BftConfig {
-        propose_timeout: config.timeouts.propose,
-        propose_delta: config.timeouts.propose / 4,
-        vote_timeout: config.timeouts.vote,
-        vote_delta: config.timeouts.vote / 2,
+        timing: node
+            .scheduled(|it| Timing::new(it.block_time, it.timeouts.propose, it.timeouts.vote)),
         transfer: node.transfer.clone(),
         metrics: node.metrics.clone(),
         endpoints: node.peer_client.policy().clone(),

@@ -26,7 +26,7 @@ mod voting_key;
 use std::{sync::Arc, time::Duration};
 
 use ande_bridge::{AttesterHistory, is_held};
-use ande_config::{ExecutorConfig, Genesis, NodeConfig};
+use ande_config::{Adjustable, ExecutorConfig, Genesis, NodeConfig};
 use ande_consensus_api::{ConsensusSigner, EnginePhase, NoSigner, Transfer, View};
 use ande_execution::Payload;
 use ande_keeper::sample_fee_fund;
@@ -41,8 +41,9 @@ use ande_rpc::Finances;
 use ande_sequencer::PeerDirectory;
 use ande_signing::remote_signer::SignerState;
 use ande_store::Store;
-use ande_sync::{ForkWatch, LastFailure, data_dir::remove_wal, pruner};
+use ande_sync::{ForkWatch, Forks, LastFailure, data_dir::remove_wal, pruner};
 use ande_util::{
+    clock::Scheduled,
     secrets::without_secrets,
     telemetry::{Metrics, init_tracing},
 };
@@ -203,11 +204,11 @@ fn start_steady(
     let observed = Observed::new(node, chain, view);
     services.spawn_steady("observer", observe(observed, stop.clone()));
     let forks = ForkWatch {
-        name: node.config.name.clone(),
+        config: node.config.clone(),
         signer: node.keys.signer(),
         store: node.store.clone(),
         evm: chain.execution.reader(),
-        forks: chain.forks.subscribe(),
+        forks: node.forks.subscribe(),
         l1: node.l1.clone(),
         book: node.directory.book(),
         outlook: chain.outlook.clone(),
@@ -293,6 +294,8 @@ struct Node {
     view: watch::Sender<View>,
     /// The validators, and the rest of the L1 view if the chain has an L1.
     l1: watch::Receiver<L1View>,
+    /// The schedule of hard forks and parameters. It is empty until the chain is opened.
+    forks: watch::Sender<Forks>,
     /// None where a contract names the validators.
     members: Option<Arc<Members>>,
     peer_client: Arc<PeerClient>,
@@ -338,6 +341,7 @@ impl Node {
             signer,
             view: watch::Sender::default(),
             l1,
+            forks: watch::Sender::default(),
             members,
             peer_client,
             directory: Arc::new(directory),
@@ -348,6 +352,12 @@ impl Node {
             freeze: stop.child_token(),
             stop,
         })
+    }
+
+    /// Returns a setting that follows the chain's parameters.
+    fn scheduled<T: 'static>(&self, read: fn(Adjustable) -> T) -> Scheduled<T> {
+        let (launch, forks) = (self.config.adjustable(), self.forks.subscribe());
+        Scheduled::new(move |time| read(launch.overlaid(&forks.borrow().parameters().at(time))))
     }
 
     /// Watches whether the node has no seat, so that validators reject its signed requests.

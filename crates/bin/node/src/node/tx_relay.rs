@@ -32,14 +32,14 @@ pub(super) fn ingress(
     );
     let relay = Arc::new(relay?);
     let (passing, block_time, stop) =
-        (relay.clone(), node.config.chain.block_time, node.stop.clone());
+        (relay.clone(), node.scheduled(|it| it.block_time), node.stop.clone());
     services.spawn_steady("gossip", async move {
         loop {
             let is_relaying = *relays.borrow_and_update();
             tokio::select! {
                 () = stop.cancelled() => return,
                 () = passing.run(), if is_relaying => {}
-                () = pool.clone().regossip(block_time, stop.clone()), if !is_relaying => {}
+                () = pool.clone().regossip(block_time.clone(), stop.clone()), if !is_relaying => {}
                 Ok(()) = relays.changed() => {}
             }
         }

@@ -3,7 +3,7 @@
 use std::{num::NonZeroUsize, path::PathBuf, sync::Arc};
 
 use alloy_consensus::Header;
-use ande_primitives::forks::ForkSchedule;
+use ande_primitives::{fees::FeeSchedule, forks::ForkSchedule};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -39,6 +39,8 @@ pub(crate) struct Chain {
     pub(crate) genesis: EvmGenesis,
     pub(crate) store: StateStore,
     pub(crate) forks: Mutex<Arc<ForkSchedule>>,
+    /// The fees of the genesis file, with the parameters that have changed on L1.
+    pub(crate) fees: Mutex<FeeSchedule>,
     codes: CodeCache,
     /// Each with what it counts for [`KEPT_RECEIPTS`].
     records: Mutex<LruCache<u64, (Record, usize)>>,
@@ -80,6 +82,7 @@ impl Chain {
         let tip = Mutex::new(Arc::new(genesis.header().clone()));
         let chain = Self {
             forks: Mutex::new(Arc::new(genesis.forks().clone())),
+            fees: Mutex::new(genesis.fees().clone()),
             genesis,
             store,
             codes: CodeCache::default(),
@@ -105,7 +108,7 @@ impl Chain {
             chain_id: self.genesis.chain_id(),
             fork: self.forks.lock().at(timestamp),
             deposit_contract: self.genesis.config.deposit_contract_address.unwrap_or_default(),
-            target_gas_limit: self.genesis.fees().target_gas_limit(timestamp),
+            target_gas_limit: self.fees.lock().target_gas_limit(timestamp),
         }
     }
 

@@ -4,9 +4,10 @@ use alloy_genesis::ChainConfig;
 use alloy_primitives::{Address, U256};
 use ande_primitives::{
     fees::FeeSchedule,
-    forks::{ChangeList, ForkSchedule},
+    forks::{ChangeList, ForkSchedule, ParameterChange},
 };
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 
 use super::{GenesisError, ImportedState};
 
@@ -18,7 +19,7 @@ const UNPROTECTED: &str = "unprotectedTransactions";
 /// `AndeForks` on the settlement chain. Other clients do not know it.
 const FORK_CONTRACT: &str = "forkContractAddress";
 /// Members beside the lists of forks.
-const OTHERS: [&str; 10] = [
+const OTHERS: [&str; 11] = [
     "chainId",
     "daoForkBlock",
     "terminalTotalDifficulty",
@@ -29,6 +30,7 @@ const OTHERS: [&str; 10] = [
     ImportedState::KEY,
     ChangeList::Fees.key(),
     ChangeList::GasLimits.key(),
+    ChangeList::Parameters.key(),
 ];
 /// From here on a number is this century in milliseconds, and no time that anybody waits for.
 const MILLISECONDS: std::ops::Range<u64> = 1_000_000_000_000..4_102_444_800_000;
@@ -114,16 +116,26 @@ pub(super) fn schedule(config: &ChainConfig, begins: u64) -> Result<ForkSchedule
 
 /// Reads the scheduled fees and gas limits of a chain whose block 0 has this timestamp.
 pub(super) fn fees(config: &ChainConfig, begins: u64) -> Result<FeeSchedule, GenesisError> {
-    let mut schedule = FeeSchedule::default();
-    for list in [ChangeList::Fees, ChangeList::GasLimits] {
-        let Some(entries) = config.extra_fields.get(list.key()) else { continue };
-        let added = match list {
-            ChangeList::Fees => schedule.with_fees(entries, begins),
-            ChangeList::GasLimits => schedule.with_gas_limits(entries, begins),
-        };
-        schedule = added.map_err(|problem| GenesisError::Field { field: list.key(), problem })?;
-    }
-    Ok(schedule)
+    let fees = list(config, ChangeList::Fees, |it| FeeSchedule::default().with_fees(it, begins))?;
+    list(config, ChangeList::GasLimits, |it| fees.with_gas_limits(it, begins))
+}
+
+/// Reads the scheduled changes of parameters.
+pub(super) fn parameters(
+    config: &ChainConfig,
+    begins: u64,
+) -> Result<Vec<ParameterChange>, GenesisError> {
+    list(config, ChangeList::Parameters, |it| ParameterChange::list(it, begins))
+}
+
+/// Reads a list, which is empty if the file omits it.
+fn list<T>(
+    config: &ChainConfig,
+    list: ChangeList,
+    read: impl FnOnce(&Value) -> Result<T, String>,
+) -> Result<T, GenesisError> {
+    read(config.extra_fields.get(list.key()).unwrap_or(&Value::Array(Vec::new())))
+        .map_err(|problem| GenesisError::Field { field: list.key(), problem })
 }
 
 fn check_order(forks: &[Key]) -> Result<(), GenesisError> {

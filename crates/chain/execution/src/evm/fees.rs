@@ -120,7 +120,7 @@ impl Chain {
         tip: &Tip,
         timestamp: u64,
     ) -> Result<Option<NextFees>, ReadError> {
-        let Some(params) = self.genesis.fees().at(timestamp) else { return Ok(None) };
+        let Some(params) = self.fees.lock().at(timestamp).copied() else { return Ok(None) };
         // Does not compile with a new fork, whose gas costs may exceed the limits of `ClosingSpace`.
         let fork @ (Fork::Cancun | Fork::Prague | Fork::Osaka) = self.spec(timestamp).fork;
         let account = tip.database.basic_ref(FUND).map_err(unreadable)?;
@@ -129,16 +129,16 @@ impl Chain {
         }
         let fund =
             FundState::read(|slot| tip.database.storage_ref(FUND, slot)).map_err(unreadable)?;
-        let pricing = Pricing::new(*params, &fund, timestamp);
-        Ok(Some(NextFees { pricing, fund: fund.under(params) }))
+        let pricing = Pricing::new(params, &fund, timestamp);
+        Ok(Some(NextFees { pricing, fund: fund.under(&params) }))
     }
 }
 
 impl EvmReader {
-    /// Returns the fees and gas limits that the genesis file schedules.
+    /// Returns the fees and gas limits that are scheduled so far.
     #[must_use]
-    pub fn fee_schedule(&self) -> &FeeSchedule {
-        self.chain.genesis.fees()
+    pub fn fee_schedule(&self) -> FeeSchedule {
+        self.chain.fees.lock().clone()
     }
 
     /// Returns the fee rules of a block on the head with this timestamp, or `None` if fees are off.

@@ -7,7 +7,7 @@ use alloy_eips::{
     eip7910::{EthConfig, EthForkConfig, SystemContract},
 };
 use alloy_primitives::{Address, Bytes};
-use ande_primitives::forks::{Fork, ForkSchedule};
+use ande_primitives::forks::{Fork, ForkSchedule, ParameterSchedule};
 use ande_util::clock::now_ms;
 use revm::precompile::Precompiles;
 
@@ -38,7 +38,8 @@ impl EvmReader {
     }
 
     /// Replaces the schedule of the genesis file. Blocks that were executed stay as they are.
-    pub fn set_forks(&self, forks: ForkSchedule) {
+    pub fn set_schedule(&self, forks: ForkSchedule, parameters: &ParameterSchedule) {
+        *self.chain.fees.lock() = self.chain.genesis.fees().with_parameters(parameters);
         *self.chain.forks.lock() = Arc::new(forks);
     }
 

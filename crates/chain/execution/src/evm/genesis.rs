@@ -8,7 +8,7 @@ use alloy_primitives::{Address, B256, U256};
 use alloy_trie::{KECCAK_EMPTY, TrieAccount};
 use ande_primitives::{
     fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT},
-    forks::{ChangeList, Fork, ForkSchedule},
+    forks::{ChangeList, Fork, ForkSchedule, ParameterChange, ParameterSchedule},
 };
 
 use super::{
@@ -40,6 +40,7 @@ pub struct EvmGenesis {
     pub(super) config: ChainConfig,
     forks: ForkSchedule,
     fees: FeeSchedule,
+    parameters: Vec<ParameterChange>,
     fork_contract: Option<Address>,
     bridge: Option<BridgeLink>,
     imported: Option<ImportedState>,
@@ -104,7 +105,13 @@ impl EvmGenesis {
         &self.fees
     }
 
-    /// The forks that the file names, with the entries of [`fees`](Self::fees).
+    /// The entries of `config.parameters`.
+    #[must_use]
+    pub fn parameters(&self) -> &[ParameterChange] {
+        &self.parameters
+    }
+
+    /// The forks that the file names, with the entries of its lists.
     #[must_use]
     pub const fn forks(&self) -> &ForkSchedule {
         &self.forks
@@ -142,9 +149,12 @@ impl EvmGenesis {
 
     fn new(genesis: Genesis) -> Result<Self, GenesisError> {
         let fees = chain_config::fees(&genesis.config, genesis.timestamp)?;
+        let parameters = chain_config::parameters(&genesis.config, genesis.timestamp)?;
         let forks = chain_config::schedule(&genesis.config, genesis.timestamp)?
             .with_changes(ChangeList::Fees, fees.fee_changes())
-            .with_changes(ChangeList::GasLimits, fees.gas_limit_changes());
+            .with_changes(ChangeList::GasLimits, fees.gas_limit_changes())
+            .with_parameters(&parameters);
+        let fees = fees.with_parameters(&ParameterSchedule::new(&parameters));
         let fork = forks.at(genesis.timestamp);
         let base_fee = check_header(&genesis)?;
         let bridge = BridgeLink::from_alloc(&genesis.alloc)
@@ -196,6 +206,7 @@ impl EvmGenesis {
             config,
             forks,
             fees,
+            parameters,
             fork_contract,
             bridge,
             imported,
@@ -239,7 +250,7 @@ impl EvmGenesis {
         self.takes_unprotected
     }
 
-    /// Gas limit of block 0. It stays until `config.gasLimits` changes it.
+    /// Gas limit of block 0. It stays until a scheduled change.
     #[must_use]
     pub const fn gas_limit(&self) -> u64 {
         self.header.gas_limit

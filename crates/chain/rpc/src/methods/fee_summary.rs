@@ -54,7 +54,7 @@ pub(crate) async fn summary(
     let mut fees = Fees { block_number: context.heads().latest.0, validators, ..Fees::default() };
     let Some(evm) = &context.services.evm else { return Ok(fees) };
     let now = now_ms() / 1_000;
-    fees.scheduled = scheduled(evm.fee_schedule(), now);
+    fees.scheduled = scheduled(&evm.fee_schedule(), now);
     if evm.fee_schedule().enabled().next().is_none() {
         return Ok(fees);
     }
@@ -63,7 +63,7 @@ pub(crate) async fn summary(
         if evm.account(at, FUND)?.has_code() {
             read_fund(evm, &mut fees, own, &finances)?;
         } else {
-            fees.fund_missing = needs_fund(evm.fee_schedule(), now);
+            fees.fund_missing = needs_fund(&evm.fee_schedule(), now);
         }
         Ok((fees, evm.next_fees(now)?))
     };

@@ -34,7 +34,7 @@ impl Turn {
         if interval == ScheduleRules::ONE_WINDOW || rules.mode() == ScheduleMode::Standing {
             return None;
         }
-        let block_ms = millis(context.services.info.block_time);
+        let block_ms = millis(context.services.info.block_time.now());
         let first = rules.window_start(rules.window_of(next));
         let blocks = (first.0 + u64::from(interval)).saturating_sub(next.0);
         // The first window has none before it: it begins with block 1.

@@ -58,7 +58,8 @@ impl Application for Chain {
             }
             (tip.since, tip.forced.up_to)
         };
-        let heartbeat = tokio::time::sleep_until((since + self.parts.config.heartbeat).into());
+        let heartbeat =
+            tokio::time::sleep_until((since + self.parts.config.heartbeat.now()).into());
         tokio::select! {
             () = heartbeat => {}
             () = self.parts.pool.wait_for_transactions() => {}

@@ -33,7 +33,7 @@ impl Chain {
         };
         let terms = self.parts.executor.terms(timestamp_ms).map_err(|error| with_causes(&error))?;
         let (mut room, has_fees) =
-            (self.parts.pool.room, terms.is_some_and(|it| it.floor.is_some()));
+            (self.parts.pool.room_at(timestamp_ms), terms.is_some_and(|it| it.floor.is_some()));
         room.gas = terms.map_or(room.gas, |terms| terms.gas);
         if has_fees {
             room.bytes = room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);

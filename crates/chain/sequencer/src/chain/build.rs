@@ -87,7 +87,11 @@ impl Chain {
         }
         let config = &self.parts.config;
         let now = now_ms();
-        let timestamp_ms = block_timestamp(now, tip.time_before(now), config.own_second);
+        let parent_ms = tip.time_before(now);
+        let own_second = config.own_second.at_ms(now.max(parent_ms));
+        let timestamp_ms = block_timestamp(now, parent_ms, own_second);
+        // The limit at the block's time applies, whatever the clock says while it is built.
+        let pace = pace.within(config.max_block_bytes.at_ms(timestamp_ms));
         let rules = self.rules_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let chosen = config.fee_recipient.borrow().filter(|_| rules.fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
@@ -98,7 +102,7 @@ impl Chain {
             frame.report = self.take_report(turn);
         }
         let has_forced = !frame.forced.inputs.is_empty();
-        let pace = if has_forced { pace } else { pace.without_forced(config.block_time) };
+        let pace = if has_forced { pace } else { pace.without_forced(config.block_time.now()) };
         failpoint("build-before-execute").await;
         let payload = match (of_forced_only, config.ordering) {
             (Some(payload), _) => payload,
@@ -164,7 +168,8 @@ impl Chain {
         let accepted = self.parts.store.heads().borrow().safe;
         let limit = config.max_unposted_bytes;
         let unposted = self.unposted.lock().bytes(accepted);
-        let room = room(config.max_block_bytes, unposted, limit);
+        let max_bytes = config.max_block_bytes.now();
+        let room = room(max_bytes, unposted, limit);
         if self.unposted.lock().has_newly_passed(limit) {
             warn!(
                 unposted,
@@ -174,7 +179,7 @@ impl Chain {
                  load"
             );
         }
-        if room < config.max_block_bytes {
+        if room < max_bytes {
             debug!(unposted, room, "DA throttling shrinks the block: batches are waiting for L1");
         }
         room.min(pace.bytes)
@@ -188,7 +193,7 @@ impl Chain {
         let mut unposted = self.unposted.lock();
         let config = &self.parts.config;
         // Blocks that are full could not make up for a short one.
-        let is_full = wanted > config.max_block_bytes / 10 * 9;
+        let is_full = wanted > config.max_block_bytes.now() / 10 * 9;
         if is_full || unposted.bytes(accepted) < config.fill_from_bytes {
             return None;
         }

@@ -135,7 +135,7 @@ impl Chain {
         info!(height = tip.parent.height.0, hash = %tip.parent.hash, "chain opened");
         let unposted = Unposted::load(&parts.store).await?;
         Ok(Self {
-            sole_budget: Mutex::new(SoleBudget::new(parts.config.block_time)),
+            sole_budget: Mutex::new(SoleBudget::new(parts.config.block_time.clone())),
             parts,
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),

@@ -131,6 +131,11 @@ impl Pace {
         Self { max_execution: if is_sole { block_time / 2 } else { block_time }, ..self }
     }
 
+    /// Limits the bytes of transactions.
+    pub(super) fn within(self, bytes: usize) -> Self {
+        Self { bytes: self.bytes.min(bytes), ..self }
+    }
+
     /// The part of the planned time that has passed.
     pub(super) fn took(self) -> f64 {
         self.begun.elapsed().div_duration_f64(self.planned)
@@ -219,7 +224,7 @@ mod tests {
     fn execution_takes_at_most_the_block_time_and_a_sole_validator_uses_all_of_it() {
         let execution_ms = |block_ms, until_deadline_ms| {
             let (block_time, shared) = (Duration::from_millis(block_ms), pace(until_deadline_ms));
-            let sole = shared.of_sole_validator(&mut SoleBudget::new(block_time));
+            let sole = shared.of_sole_validator(&mut SoleBudget::new(block_time.into()));
             [shared, sole].map(|pace| pace.without_forced(block_time).time().as_millis())
         };
         assert_eq!(execution_ms(200, 400), [100, 200]);
@@ -230,7 +235,8 @@ mod tests {
 
     #[test]
     fn forced_transactions_get_their_share_of_the_timeout_whatever_the_block_time() {
-        let sole = pace(2_400).of_sole_validator(&mut SoleBudget::new(Duration::from_millis(200)));
+        let sole =
+            pace(2_400).of_sole_validator(&mut SoleBudget::new(Duration::from_millis(200).into()));
         assert_eq!([pace(2_400), sole].map(|pace| pace.time().as_millis()), [600, 600]);
     }
 

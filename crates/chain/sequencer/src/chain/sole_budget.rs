@@ -7,13 +7,15 @@
 
 use std::time::{Duration, Instant};
 
+use ande_util::clock::Scheduled;
+
 /// The budget stays above this fraction of the block time, so that it recovers quickly from a stall.
 const MIN_SHARE: f64 = 0.5;
 
 /// The execution time of a sole validator's next block.
 #[derive(Debug)]
 pub(super) struct SoleBudget {
-    block_time: Duration,
+    block_time: Scheduled<Duration>,
     /// The fraction of the block time that execution may take.
     share: f64,
     /// When this node began to build the block of the current height.
@@ -21,24 +23,24 @@ pub(super) struct SoleBudget {
 }
 
 impl SoleBudget {
-    pub(super) const fn new(block_time: Duration) -> Self {
+    pub(super) const fn new(block_time: Scheduled<Duration>) -> Self {
         Self { block_time, share: 1.0, begun: None }
     }
 
-    pub(super) const fn block_time(&self) -> Duration {
-        self.block_time
+    pub(super) fn block_time(&self) -> Duration {
+        self.block_time.now()
     }
 
     /// Notes that building begins, and returns the time for execution.
     pub(super) fn begin(&mut self, now: Instant) -> Duration {
         self.begun = Some(now);
-        self.block_time.mul_f64(self.share)
+        self.block_time().mul_f64(self.share)
     }
 
     /// Adjusts the budget after a commit, so that the next height takes one block time.
     pub(super) fn note_commit(&mut self, now: Instant) {
         if let Some(begun) = self.begun.take() {
-            let took = now.saturating_duration_since(begun).div_duration_f64(self.block_time);
+            let took = now.saturating_duration_since(begun).div_duration_f64(self.block_time());
             self.share = (self.share / took).clamp(MIN_SHARE, 1.0);
         }
     }
@@ -61,7 +63,7 @@ mod tests {
 
     #[test]
     fn heights_with_a_backlog_converge_to_the_block_time() {
-        let mut budget = SoleBudget::new(Duration::from_millis(200));
+        let mut budget = SoleBudget::new(Duration::from_millis(200).into());
         assert_eq!(heights(&mut budget, 4, |execution| execution + 20.0), [220, 202, 200, 200]);
         assert_eq!(heights(&mut budget, 3, |execution| execution * 2.0), [360, 200, 200]);
     }
@@ -69,7 +71,7 @@ mod tests {
     #[test]
     fn one_quick_height_makes_up_for_a_stall() {
         let (block_time, now) = (Duration::from_millis(200), Instant::now());
-        let mut budget = SoleBudget::new(block_time);
+        let mut budget = SoleBudget::new(block_time.into());
         heights(&mut budget, 3, |_| 10_000.0);
         assert_eq!(budget.begin(now), block_time / 2);
         heights(&mut budget, 1, |_| 0.0);
@@ -79,7 +81,7 @@ mod tests {
     #[test]
     fn blocks_that_other_nodes_built_change_nothing() {
         let (block_time, now) = (Duration::from_millis(200), Instant::now());
-        let mut budget = SoleBudget::new(block_time);
+        let mut budget = SoleBudget::new(block_time.into());
         heights(&mut budget, 1, |_| 200.0);
         budget.note_commit(now + 100 * block_time);
         assert_eq!(budget.begin(now), block_time);

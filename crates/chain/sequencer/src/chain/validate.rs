@@ -90,18 +90,19 @@ impl Chain {
     /// consensus would remember even if a quorum with other settings prevotes for the block.
     fn check_locally(&self, tip: &Tip, candidate: &Candidate, bytes: usize) -> Result<(), Verdict> {
         let (config, time) = (&self.parts.config, candidate.block.header.timestamp_ms);
-        let earliest = earliest_after(tip.time_before(time), config.own_second);
+        let (own_second, max_bytes) =
+            (config.own_second.at_ms(time), config.max_block_bytes.at_ms(time));
+        let earliest = earliest_after(tip.time_before(time), own_second);
         check_time(candidate, now_ms(), earliest, config.clock_tolerance)?;
         // If certified, such a block would permanently stop every execution client at this height.
-        if config.own_second && !tip.shares_seconds && time < earliest {
+        if own_second && !tip.shares_seconds && time < earliest {
             let reason = "the block is in its parent's second, but chain.block_time_ms is a second or \
                  more on this node; set the same value on all validators";
             return Err(Verdict::Unknown(reason.into()));
         }
-        if bytes > config.max_block_bytes {
+        if bytes > max_bytes {
             return Err(Verdict::Unknown(format!(
-                "{bytes} bytes of transactions exceed the limit of {}",
-                config.max_block_bytes
+                "{bytes} bytes of transactions exceed the limit of {max_bytes}"
             )));
         }
         Ok(())

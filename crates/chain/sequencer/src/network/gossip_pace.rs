@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use ande_consensus_api::View;
+use ande_util::clock::Scheduled;
 use tokio::{
     sync::watch,
     task::JoinHandle,
@@ -36,14 +37,14 @@ pub(super) struct Request {
 #[derive(Clone, Debug)]
 pub struct GossipPace {
     /// Time between blocks.
-    pub block_time: Duration,
+    pub block_time: Scheduled<Duration>,
     /// Says when the next one comes.
     pub view: watch::Receiver<View>,
 }
 
 impl Default for GossipPace {
     fn default() -> Self {
-        Self { block_time: Duration::ZERO, view: watch::channel(View::default()).1 }
+        Self { block_time: Duration::ZERO.into(), view: watch::channel(View::default()).1 }
     }
 }
 
@@ -53,7 +54,7 @@ impl GossipPace {
         let Some(Request { sent, transactions, answer }) = last else { return };
         let next_block = self.view.borrow().next_block.map_or(sent, Instant::from_std);
         let rest = next_block.saturating_duration_since(sent);
-        sleep_until(sent + gather_time(transactions, peers, self.block_time, rest)).await;
+        sleep_until(sent + gather_time(transactions, peers, self.block_time.now(), rest)).await;
         if transactions >= LONG {
             // Before the answer it would only wait there.
             let _ = timeout_at(sent + GATHER_MOST, answer).await;
@@ -127,7 +128,7 @@ mod tests {
         let (sent, far) = (Instant::now(), Duration::from_secs(3_600));
         let (_, view) =
             watch::channel(View { next_block: Some((sent + far).into_std()), ..View::default() });
-        let pace = GossipPace { block_time: far, view };
+        let pace = GossipPace { block_time: far.into(), view };
         assert!(pace.due(None, 3).now_or_never().is_some());
         let last = Request { sent, transactions: 1, answer: tokio::spawn(async {}) };
         pace.due(Some(last), 3).await;

@@ -126,13 +126,11 @@ impl TransactionPool {
     /// Rejects a transaction that fits into no block, because it would never leave the mempool.
     pub(super) fn check_size(&self, raw: &Bytes) -> Result<(), PoolError> {
         // Only a transaction near the limit takes the lock, to see whether blocks need a closing call.
-        let beside_closing = self.room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
+        let bytes = self.room.now().bytes;
+        let beside_closing = bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
         let has_closing = || self.held.lock().pool.next_block().floor > 0;
-        let limit = if raw.length() > beside_closing && has_closing() {
-            beside_closing
-        } else {
-            self.room.bytes
-        };
+        let limit =
+            if raw.length() > beside_closing && has_closing() { beside_closing } else { bytes };
         if raw.length() > limit {
             Err(PoolError::Oversized { size: raw.len(), limit })
         } else {

@@ -11,6 +11,7 @@ use ande_consensus_api::{
 };
 use ande_l1::L1View;
 use ande_primitives::NodeId;
+use ande_util::clock::Scheduled;
 use async_trait::async_trait;
 use bytes::Bytes;
 use tokio::sync::{broadcast, watch};
@@ -58,7 +59,11 @@ impl Ingress {
 
     /// Sends transactions whose turn has come near, until `shutdown`. Those that a block should have
     /// taken by now are sent again: the others may have restarted or been unreachable.
-    pub async fn regossip(self: Arc<Self>, block_time: Duration, shutdown: CancellationToken) {
+    pub async fn regossip(
+        self: Arc<Self>,
+        block_time: Scheduled<Duration>,
+        shutdown: CancellationToken,
+    ) {
         let (mut regossip, mut since) = (Regossip::new(rand::random()), Instant::now());
         let mut seen = self.pool.store.latest();
         loop {
@@ -70,7 +75,8 @@ impl Ingress {
                 self.gossip.push(raw, false);
             }
             let latest = self.pool.store.latest();
-            if !Regossip::is_due(block_time, since.elapsed(), latest.0.saturating_sub(seen.0)) {
+            if !Regossip::is_due(block_time.now(), since.elapsed(), latest.0.saturating_sub(seen.0))
+            {
                 continue;
             }
             for raw in self.pool.due_again(&mut regossip, self.gossip.peers()) {

@@ -31,7 +31,10 @@ use ande_consensus_api::{PoolStatus, PooledEntry};
 use ande_primitives::Transactions;
 use ande_store::Store;
 use ande_txpool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
-use ande_util::telemetry::{Metrics, PoolDropLabels};
+use ande_util::{
+    clock::Scheduled,
+    telemetry::{Metrics, PoolDropLabels},
+};
 pub use evm_accounts::EvmAccounts;
 pub use ingress::Ingress;
 use journal_pruner::JournalPruner;
@@ -64,7 +67,7 @@ pub struct TransactionPool {
     is_journal_unwritable: AtomicBool,
     metrics: Metrics,
     started: Instant,
-    pub(crate) room: BlockRoom,
+    room: Scheduled<BlockRoom>,
     knows_accounts: bool,
     arrived: Notify,
     arrivals: broadcast::Sender<B256>,
@@ -100,11 +103,13 @@ impl TransactionPool {
         senders: Arc<SenderCache>,
         metrics: Metrics,
     ) -> Result<Self, SequencerError> {
-        let room = BlockRoom {
-            transactions: config.max_block_transactions,
-            bytes: config.max_block_bytes.saturating_sub(RLP_LIST_HEADER),
-            gas: if pool.knows_accounts() { pool.limits().block_gas_limit } else { u64::MAX },
-        };
+        let transactions = config.max_block_transactions;
+        let gas = if pool.knows_accounts() { pool.limits().block_gas_limit } else { u64::MAX };
+        let room = config.max_block_bytes.map(move |bytes| BlockRoom {
+            transactions,
+            bytes: bytes.saturating_sub(RLP_LIST_HEADER),
+            gas,
+        });
         let knows_accounts = pool.knows_accounts();
         let held = Arc::new(Mutex::new(Held {
             pool,
@@ -166,8 +171,13 @@ impl TransactionPool {
     /// Room of a block whose RLP-encoded transactions may have at most `max_bytes`.
     #[must_use]
     pub fn room_within(&self, max_bytes: usize) -> BlockRoom {
-        let bytes = self.room.bytes.min(max_bytes.saturating_sub(RLP_LIST_HEADER));
-        BlockRoom { bytes, ..self.room }
+        let room = self.room.now();
+        BlockRoom { bytes: room.bytes.min(max_bytes.saturating_sub(RLP_LIST_HEADER)), ..room }
+    }
+
+    /// Returns the room of a block with this timestamp.
+    pub(crate) fn room_at(&self, timestamp_ms: u64) -> BlockRoom {
+        self.room.at_ms(timestamp_ms)
     }
 
     /// The next transactions as the pool chooses them, of those that are `wanted`.
@@ -308,7 +318,7 @@ impl TransactionPool {
         let Held { pool, gossip_horizon, journaling, .. } = &*self.held.lock();
         let may_follow =
             |hash: &B256| !journaling.contains_key(hash) && gossip_horizon.covers(pool, hash);
-        regossip.look(pool, self.room, gossip_horizon.next_blocks(), peers, may_follow)
+        regossip.look(pool, self.room.now(), gossip_horizon.next_blocks(), peers, may_follow)
     }
 
     pub(crate) fn count_dropped(&self, reason: &'static str, count: usize) {

@@ -290,7 +290,7 @@ async fn a_block_ends_when_its_time_is_up_and_the_rest_stays_in_the_pool() {
 async fn a_distant_deadline_does_not_stretch_the_execution_beyond_the_block_time() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let Pair { proposer, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
-    let block_time = SequencerConfig::new(L2_CHAIN).block_time;
+    let block_time = SequencerConfig::new(L2_CHAIN).block_time.now();
     let execution_time = async |round| {
         *answer.lock().await = Answer::Timed(Duration::ZERO);
         let turn = Turn { start: proposer.chain.start_height().await.unwrap(), round };
@@ -308,7 +308,7 @@ async fn a_distant_deadline_does_not_stretch_the_execution_beyond_the_block_time
 async fn after_a_block_that_took_too_long_the_next_are_smaller_and_grow_again() {
     let (dir_a, dir_b) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let Pair { proposer, answer, .. } = Pair::open(dir_a.path(), dir_b.path()).await;
-    let fitting = SequencerConfig::new(L2_CHAIN).max_block_bytes / 120_200;
+    let fitting = SequencerConfig::new(L2_CHAIN).max_block_bytes.now() / 120_200;
     for nonce in 0..2 * fitting as u64 {
         let large = wallet(0).raw(|tx| {
             (tx.nonce, tx.gas_limit, tx.input) = (nonce, 600_000, vec![0; 120_000].into());

@@ -218,7 +218,7 @@ impl Node {
 
     /// The same for a chain whose blocks are a second or more apart.
     pub async fn slow_with_sets(dir: &Path) -> Self {
-        Self::open_with(dir, |config| config.own_second = true).await.and_sets().await
+        Self::open_with(dir, |config| config.own_second = true.into()).await.and_sets().await
     }
 
     async fn open_with(dir: &Path, change: fn(&mut SequencerConfig)) -> Self {
@@ -323,7 +323,7 @@ impl Node {
         evm: Option<EvmReader>,
     ) -> Self {
         let mut config = SequencerConfig {
-            heartbeat: Duration::from_secs(3600),
+            heartbeat: Duration::from_secs(3600).into(),
             ordering: if evm.is_some() { Ordering::TipDescending } else { Ordering::Arrival },
             bridge: evm.as_ref().and_then(EvmReader::bridge).map(|link| link.bridge),
             fee_recipient: watch::channel(Some(TIPS)).1,
@@ -363,7 +363,7 @@ impl Node {
     pub fn with_fork(self, fork: Fork) -> Self {
         if fork > Fork::Cancun {
             let schedule = ForkSchedule::default().with(fork.name(), 1);
-            self.evm.as_ref().unwrap().set_forks(schedule.clone());
+            self.evm.as_ref().unwrap().set_schedule(schedule.clone(), &Default::default());
             self.forks.send_modify(|outlook| outlook.schedule = schedule);
         }
         self

@@ -59,7 +59,7 @@ fn connect(
         stop.clone(),
     );
     let ingress = Arc::new(Ingress::new(node.pool.clone(), gossip));
-    tokio::spawn(ingress.clone().regossip(Duration::ZERO, stop.clone()));
+    tokio::spawn(ingress.clone().regossip(Duration::ZERO.into(), stop.clone()));
     let app = router(PeerAuth::new(key, L2_CHAIN, allowed), Arc::new(Service(ingress.clone())));
     tokio::spawn(async move { axum::serve(listener, app).await });
     (ingress, (allowing, targeting, stop.drop_guard()))

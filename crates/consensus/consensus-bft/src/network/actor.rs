@@ -36,8 +36,8 @@ impl Network {
         verifier: EngineVerifier,
         registry: &SharedRegistry,
     ) -> Result<NetworkRef<Ctx>, SpawnErr> {
-        let rates = Rates { block_time: engine.block_time };
-        let admission = Box::new(Admission::new(verifier, rates));
+        let rates = Rates::new(engine);
+        let admission = Box::new(Admission::new(verifier, rates.clone()));
         let policy = Policy { admission, progress, rates, metrics: engine.metrics.clone() };
         let handle = platform.start_transport(engine, identity, peers, policy, registry);
         let handle = handle.map_err(SpawnErr::StartupFailed)?;

@@ -160,8 +160,11 @@ impl Admission {
                 !account.messages.is_full(now)
             });
         }
-        let fresh = Account { messages: self.rates.author(now), early_ballots: 0, block_data: 0 };
-        self.accounts.entry(payer).or_insert(fresh)
+        let messages = self.rates.author(now);
+        let fresh = Account { messages, early_ballots: 0, block_data: 0 };
+        let account = self.accounts.entry(payer).or_insert(fresh);
+        account.messages.follow(messages);
+        account
     }
 }
 

@@ -9,7 +9,7 @@ use malachitebft_network::{
 };
 
 use super::swarm::multiaddr;
-use crate::BftConfig;
+use crate::{BftConfig, Timing};
 
 /// Twice the time in which peers tell each other what messages they have.
 const SLOW_BLOCKS: Duration = Duration::from_secs(2);
@@ -32,7 +32,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
         },
         idle_connection_timeout: Duration::from_secs(15 * 60),
         pubsub_protocol: PubSubProtocol::GossipSub,
-        gossipsub: mesh(engine.block_time),
+        gossipsub: mesh(engine.timing.now().block_time),
         // A connection checks the signature of every envelope in an RPC before any rate limit applies.
         pubsub_max_size: 256 << 10,
         // A message that is too large for the codec is not even buffered.
@@ -68,7 +68,7 @@ pub(super) fn config(engine: &BftConfig) -> Config {
 /// An author sends its message to all peers. A message that a broken link or a Byzantine proposer
 /// keeps from a validator must still arrive before that validator's turn. With slow blocks, the
 /// validator has time to request it. With fast blocks, a mesh relays every message, so a small message
-/// arrives up to seven times.
+/// arrives up to seven times. Gossipsub keeps the choice until the engine starts again.
 fn mesh(block_time: Duration) -> GossipSubConfig {
     let mesh = GossipSubConfig { enable_flood_publish: true, ..GossipSubConfig::default() };
     if block_time < SLOW_BLOCKS {
@@ -81,9 +81,9 @@ fn mesh(block_time: Duration) -> GossipSubConfig {
 
 /// Delay before large parts are [relayed](super::forwarding). A part that must get around a broken link
 /// arrives that much later.
-pub(super) fn forwarding_delay(engine: &BftConfig) -> Duration {
-    if engine.block_time < SLOW_BLOCKS {
-        engine.block_time.min(engine.propose_timeout) / 5
+pub(super) fn forwarding_delay(timing: Timing) -> Duration {
+    if timing.block_time < SLOW_BLOCKS {
+        timing.block_time.min(timing.propose_timeout) / 5
     } else {
         Duration::ZERO
     }
@@ -107,7 +107,7 @@ mod tests {
         for millis in [[1_000, 3_000, 200], [1_000, 500, 100], [2_000, 3_000, 0]] {
             let [block_time, propose_timeout, delay] = millis.map(Duration::from_millis);
             assert_eq!(
-                forwarding_delay(&BftConfig { block_time, propose_timeout, ..engine() }),
+                forwarding_delay(Timing { propose_timeout, ..Timing::usual(block_time) }),
                 delay
             );
         }

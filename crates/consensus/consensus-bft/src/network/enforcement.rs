@@ -56,7 +56,7 @@ impl Traffic {
         match decision {
             Decision::Accept => {
                 let Envelope { channel, author, from, data } = envelope;
-                if !relay.take(now) {
+                if !relay.follow(policy.rates.relay(now)).take(now) {
                     received.discard(gossip);
                 } else if channel == Channel::ProposalParts && data.len() >= LARGE {
                     self.held.hold(received);

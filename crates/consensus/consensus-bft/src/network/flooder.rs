@@ -56,7 +56,7 @@ impl Flooder {
         // Any proof will do: a node ignores a proof that it cannot decode.
         let (keys, proof) = (keypair(&engine.node_key)?, Bytes::from_static(b"proof"));
         let identity = NetworkIdentity::new_validator("flooder".into(), keys, String::new(), proof);
-        let (config, rates) = (config(engine), Rates { block_time: engine.block_time });
+        let (config, rates) = (config(engine), Rates::new(engine));
         let mut swarm = swarm::listen(&config, rates, &identity, &mut Default::default())?;
         let mut peers: Vec<(PeerId, SocketAddr)> = Vec::new();
         for (node, address) in targets {

@@ -66,9 +66,12 @@ impl Inbound {
     }
 
     pub(super) fn limits(&mut self, peer: PeerId, now: Instant) -> &mut PeerLimits {
-        let rates = self.policy.rates;
-        let fresh = PeerLimits { events: rates.connection(now), statuses: rates.author(now) };
-        self.limits.entry(peer).or_insert(fresh)
+        let rates = &self.policy.rates;
+        let (events, statuses) = (rates.connection(now), rates.author(now));
+        let limits = self.limits.entry(peer).or_insert(PeerLimits { events, statuses });
+        limits.events.follow(events);
+        limits.statuses.follow(statuses);
+        limits
     }
 
     pub(super) fn count(&self, rejection: Rejection) {

@@ -86,6 +86,8 @@ impl MeteredGossip {
     fn allows(&mut self, peer: PeerId, messages: usize, now: Instant) -> bool {
         let bucket = self.rates.connection(now);
         let meter = self.meters.entry(peer).or_insert(Meter { messages: bucket, control: bucket });
+        meter.messages.follow(bucket);
+        meter.control.follow(bucket);
         if messages == 0 {
             return meter.control.take(now);
         }
@@ -180,7 +182,7 @@ mod tests {
         let engine = crate::config::tests::config();
         let (config, keys) = (config::config(&engine), Keypair::generate_ed25519());
         let gossip = gossip::gossip(&config, &keys, &mut Default::default()).unwrap();
-        let mut metered = MeteredGossip::new(gossip, Rates { block_time: engine.block_time });
+        let mut metered = MeteredGossip::new(gossip, Rates::new(&engine));
         let (member, outsiders) = (PeerId::random(), [(); 20].map(|()| PeerId::random()));
         metered.set_outsiders(outsiders.into());
         let now = Instant::now();

@@ -57,6 +57,6 @@ pub(crate) fn start_libp2p(
     policy: Policy,
     registry: &SharedRegistry,
 ) -> Result<Handle, BoxError> {
-    let (config, delay) = (config::config(engine), config::forwarding_delay(engine));
+    let (config, delay) = (config::config(engine), config::forwarding_delay(engine.timing.now()));
     traffic::start(config, delay, identity, peers, engine.endpoints.clone(), policy, registry)
 }

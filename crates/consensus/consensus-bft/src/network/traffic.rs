@@ -56,8 +56,9 @@ pub(super) fn start(
     policy: Policy,
     registry: &SharedRegistry,
 ) -> Result<Handle, BoxError> {
-    let mut swarm = registry
-        .with_prefix(METRICS_PREFIX, |it| swarm::listen(&config, policy.rates, identity, it))?;
+    let mut swarm = registry.with_prefix(METRICS_PREFIX, |it| {
+        swarm::listen(&config, policy.rates.clone(), identity, it)
+    })?;
     let me = engine_id(swarm.local_peer_id());
     let mut traffic = Traffic {
         peers: Peers::new(peers, endpoints, &mut swarm),

@@ -24,7 +24,7 @@ impl Service {
         let mut active = self.state.active_height.subscribe();
         let (shared, nonce) = (self.shared.clone(), self.next_nonce());
         let [least, most] = CALL_DELAY_RANGE;
-        let delay = (shared.config.block_time / 10).clamp(least, most);
+        let delay = (shared.config.timing.now().block_time / 10).clamp(least, most);
         self.spawn(async move {
             let heard = active.wait_for(|active| *active >= height);
             if tokio::time::timeout(delay, heard).await.is_err() {
@@ -76,7 +76,7 @@ pub(super) async fn announce(shared: &Shared, height: Height, nonce: u32, handed
 /// an offline proposer.
 pub(super) async fn keep_calling(shared: Arc<Shared>, height: Height, nonce: u32) {
     loop {
-        tokio::time::sleep(call_interval(&shared.config)).await;
+        tokio::time::sleep(call_interval(&shared.config.timing.now())).await;
         announce(&shared, height, nonce, 0).await;
     }
 }

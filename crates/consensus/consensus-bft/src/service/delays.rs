@@ -4,7 +4,7 @@ use std::{collections::VecDeque, time::Duration};
 
 use ande_primitives::QuorumFraction;
 
-use crate::BftConfig;
+use crate::Timing;
 
 /// Heights whose proposers tell how long they take.
 const REMEMBERED: usize = 128;
@@ -38,14 +38,14 @@ impl Delays {
 
     /// How long a proposer may be silent; none while too little is known, or where proposers take so
     /// long that only the timeout tells who is gone.
-    pub(super) fn patience(&self, config: &BftConfig, quorum: QuorumFraction) -> Option<Duration> {
+    pub(super) fn patience(&self, timing: &Timing, quorum: QuorumFraction) -> Option<Duration> {
         let known = self.0.len();
-        let most = longest_wait(config);
+        let most = longest_wait(timing);
         let (granted, needed, forgiven) = if quorum.is_majority() {
-            (granted(config), 1, known / AWAY)
+            (granted(timing), 1, known / AWAY)
         } else {
             // Who is passed over there loses its turn, and may be jailed for it.
-            (config.propose_timeout / 4, ENOUGH, 0)
+            (timing.propose_timeout / 4, ENOUGH, 0)
         };
         if known < needed {
             return None;
@@ -63,30 +63,28 @@ impl Delays {
 
 /// How much sooner than the proposer a validator may be ready: one that has caught up makes no pause between blocks. Had
 /// it started the height, it would wait for the whole timeout if the proposer left meanwhile.
-pub(super) fn head_start(config: &BftConfig) -> Duration {
-    config.block_time.min(longest_wait(config))
+pub(super) fn head_start(timing: &Timing) -> Duration {
+    timing.block_time.min(longest_wait(timing))
 }
 
 /// No silence is borne for longer before the height starts.
-fn longest_wait(config: &BftConfig) -> Duration {
-    config.propose_timeout / 2
+fn longest_wait(timing: &Timing) -> Duration {
+    timing.propose_timeout / 2
 }
 
 /// Pause between two signs of life of a proposer at work, where a majority decides.
-pub(super) fn call_interval(config: &BftConfig) -> Duration {
-    granted(config) / 2
+pub(super) fn call_interval(timing: &Timing) -> Duration {
+    granted(timing) / 2
 }
 
-fn granted(config: &BftConfig) -> Duration {
+fn granted(timing: &Timing) -> Duration {
     let [least, most] = GRANTED;
-    let most = most.min(config.propose_timeout / 4).max(least);
-    (config.block_time / 4).clamp(least, most)
+    let most = most.min(timing.propose_timeout / 4).max(least);
+    (timing.block_time / 4).clamp(least, most)
 }
 
 #[cfg(test)]
 mod tests {
-    use ande_primitives::NodeKey;
-
     use super::*;
 
     const MAJORITY: QuorumFraction = QuorumFraction::MAJORITY;
@@ -96,31 +94,21 @@ mod tests {
         Duration::from_millis(millis)
     }
 
-    fn config(block_time: u64, propose_timeout: u64) -> BftConfig {
-        BftConfig {
-            propose_timeout: millis(propose_timeout),
-            ..BftConfig::new(
-                "data".into(),
-                ([127, 0, 0, 1], 1).into(),
-                NodeKey::from_seed(&[1; 32]),
-                "node".to_owned(),
-                6174,
-                millis(block_time),
-            )
-        }
+    fn timing(block_time: u64, propose_timeout: u64) -> Timing {
+        Timing { propose_timeout: millis(propose_timeout), ..Timing::usual(millis(block_time)) }
     }
 
     #[test]
     fn silence_means_something_beside_what_others_took() {
-        let (mut delays, often) = (Delays::default(), config(200, 3000));
+        let (mut delays, often) = (Delays::default(), timing(200, 3000));
         for number in 1..ENOUGH as u64 {
             delays.note(millis(number));
             assert_eq!(delays.patience(&often, TWO_THIRDS), None);
         }
         delays.note(millis(3));
         assert_eq!(delays.patience(&often, MAJORITY), Some(millis(50 + 2 * 15)));
-        assert_eq!(delays.patience(&config(60_000, 3000), MAJORITY), Some(millis(500 + 2 * 15)));
-        assert_eq!(delays.patience(&config(60_000, 1000), MAJORITY), Some(millis(250 + 2 * 15)));
+        assert_eq!(delays.patience(&timing(60_000, 3000), MAJORITY), Some(millis(500 + 2 * 15)));
+        assert_eq!(delays.patience(&timing(60_000, 1000), MAJORITY), Some(millis(250 + 2 * 15)));
         assert_eq!(delays.patience(&often, TWO_THIRDS), Some(millis(750 + 2 * 15)));
         delays.note_again(millis(2));
         delays.note_again(millis(700));
@@ -133,10 +121,10 @@ mod tests {
 
     #[test]
     fn a_node_that_knows_little_waits_longer() {
-        let (mut delays, config) = (Delays::default(), config(200, 1000));
+        let (mut delays, timing) = (Delays::default(), timing(200, 1000));
         let expected = [None, None, Some(400), Some(266), Some(200), Some(160), Some(133)];
         for (known, expected) in expected.into_iter().enumerate() {
-            let patience = delays.patience(&config, MAJORITY).map(|patience| patience.as_millis());
+            let patience = delays.patience(&timing, MAJORITY).map(|patience| patience.as_millis());
             assert_eq!(patience, expected, "{known}");
             delays.note(Duration::ZERO);
         }
@@ -144,16 +132,16 @@ mod tests {
 
     #[test]
     fn who_was_away_does_not_say_how_long_proposers_take() {
-        let (mut delays, config) = (Delays::default(), config(200, 1000));
+        let (mut delays, timing) = (Delays::default(), timing(200, 1000));
         for _ in 0..2 * AWAY {
             delays.note(millis(5));
         }
         for _ in 0..2 {
             delays.note(millis(1300));
-            assert_eq!(delays.patience(&config, MAJORITY), Some(millis(60)));
-            assert_eq!(delays.patience(&config, TWO_THIRDS), None);
+            assert_eq!(delays.patience(&timing, MAJORITY), Some(millis(60)));
+            assert_eq!(delays.patience(&timing, TWO_THIRDS), None);
         }
         delays.note(millis(1300));
-        assert_eq!(delays.patience(&config, MAJORITY), None, "many are slow");
+        assert_eq!(delays.patience(&timing, MAJORITY), None, "many are slow");
     }
 }

@@ -72,7 +72,7 @@ impl Service {
                 AbortOnDropHandle::new(tokio::spawn(keep_calling(shared.clone(), height, nonce)))
             });
             if called {
-                let grace = (shared.config.block_time / 4).min(MAX_WORK_WAIT);
+                let grace = (shared.config.timing.now().block_time / 4).min(MAX_WORK_WAIT);
                 // The block is built whether or not work arrives.
                 let _ = tokio::time::timeout(grace, shared.app.work(&turn.start.parent)).await;
             }

@@ -83,9 +83,9 @@ impl Service {
         }
         // A majority quorum assumes that no member is Byzantine, so it needs no second call.
         if is_new && !quorum.is_majority() {
-            let config = &self.shared.config;
-            let patience = self.state.proposers.delays.patience(config, quorum);
-            self.call_if_unheard(height, patience.unwrap_or(config.propose_timeout) / 2);
+            let timing = &self.shared.config.timing.now();
+            let patience = self.state.proposers.delays.patience(timing, quorum);
+            self.call_if_unheard(height, patience.unwrap_or(timing.propose_timeout) / 2);
         }
         self.bears_silence()
     }
@@ -116,10 +116,10 @@ impl Service {
         let Proposers { awaited: Some(awaited), delays, .. } = &self.state.proposers else {
             return false;
         };
-        let config = &self.shared.config;
-        let at_first = awaited.heard.is_none().then(|| head_start(config));
-        let patience = delays.patience(config, awaited.quorum).or(at_first);
-        let left = patience.and_then(|patience| awaited.left(patience, config));
+        let timing = &self.shared.config.timing.now();
+        let at_first = awaited.heard.is_none().then(|| head_start(timing));
+        let patience = delays.patience(timing, awaited.quorum).or(at_first);
+        let left = patience.and_then(|patience| awaited.left(patience, timing));
         let (Some(left), false) = (left, self.is_gone(awaited.proposer)) else { return false };
         let height = awaited.height;
         let awaited = self.state.proposers.awaited.as_mut();
@@ -152,11 +152,11 @@ impl Service {
     /// Computes the timeouts of a starting height. The rounds of offline proposers are skipped, and
     /// so are the first rounds during a leadership transfer.
     pub(super) fn timeouts(&self, start: &StartHeight, handed_over: u32) -> RoundTimeouts {
-        let config = &self.shared.config;
-        let patience = self.state.proposers.delays.patience(config, start.set.quorum);
+        let timing = &self.shared.config.timing.now();
+        let patience = self.state.proposers.delays.patience(timing, start.set.quorum);
         let awaited = self.state.proposers.awaited.as_ref();
         let is_silent = awaited.is_some_and(|it| {
-            let is_given_up = |patience| it.left(patience, config).is_none();
+            let is_given_up = |patience| it.left(patience, timing).is_none();
             it.since.is_some() && it.is_open() && patience.is_some_and(is_given_up)
         });
         let has_block = awaited.is_some_and(|it| it.has_block);
@@ -167,8 +167,8 @@ impl Service {
         let signers = committee.members().iter().map(|member| member.signer);
         let decides = is_quorum(&start.set, &signers.filter(|it| !self.is_gone(*it)).collect());
         let unheard = awaited.filter(|it| it.heard.is_none());
-        let waited = unheard.map_or(Duration::ZERO, |it| it.silence().min(head_start(config)));
-        RoundTimeouts::new(config.timeouts(), waited, committee.proposers().len(), |round| {
+        let waited = unheard.map_or(Duration::ZERO, |it| it.silence().min(head_start(timing)));
+        RoundTimeouts::new(timing.timeouts(), waited, committee.proposers().len(), |round| {
             let is_passed = round.0 < passed || decides && self.is_gone(start.proposer(round));
             if round == Round(0) { is_silent || is_passed && !has_block } else { is_passed }
         })

@@ -10,7 +10,7 @@ use ande_consensus_api::StartHeight;
 use ande_primitives::{Height, NodeId, QuorumFraction, Round};
 
 use super::delays::Delays;
-use crate::{BftConfig, wire::Pass};
+use crate::{Timing, wire::Pass};
 
 /// Another validator that proposes in round 0 of the next or the running height.
 #[derive(Debug)]
@@ -41,8 +41,8 @@ impl Awaited {
 
     /// Returns how much longer the proposer may stay silent, or `None` if the wait is over. The
     /// total wait never exceeds the propose timeout, whatever the proposer sends.
-    pub(super) fn left(&self, patience: Duration, config: &BftConfig) -> Option<Duration> {
-        let whole = config.propose_timeout.saturating_sub(self.since?.elapsed());
+    pub(super) fn left(&self, patience: Duration, timing: &Timing) -> Option<Duration> {
+        let whole = timing.propose_timeout.saturating_sub(self.since?.elapsed());
         let left = patience.saturating_sub(self.silence()).min(whole);
         (!left.is_zero()).then_some(left)
     }

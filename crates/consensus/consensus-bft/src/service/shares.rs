@@ -125,7 +125,8 @@ pub(super) async fn send(
             turns.entry(*node).or_insert_with(|| Arc::new(Semaphore::new(MAX_SHARES_IN_FLIGHT)));
         sending.spawn(hand_over(shared.clone(), (*node, turns.clone()), share, is_late.clone()));
     }
-    let latest = Instant::now() + HAND_OVER_TIMEOUT.max(shared.config.propose_timeout / 4);
+    let latest =
+        Instant::now() + HAND_OVER_TIMEOUT.max(shared.config.timing.now().propose_timeout / 4);
     let mut late = latest;
     let mut handed_over = 0;
     while !sending.is_empty() {

@@ -47,7 +47,7 @@ impl Service {
         });
         self.shared.view.send_modify(|view| {
             view.phase = EnginePhase::Deciding;
-            view.next_block = Some(since + self.shared.config.block_time);
+            view.next_block = Some(since + self.shared.config.timing.now().block_time);
         });
         debug!(height = height.0, own_work, "height started");
         self.start_engine_if_due();
@@ -82,7 +82,8 @@ impl Service {
         if timeouts.is_passed(Round(0)) {
             info!(height = height.0, proposer = %start.proposer(Round(0)), "skipping the proposer: it is offline or is transferring leadership");
         }
-        let left = self.shared.config.block_time.saturating_sub(running.since.elapsed());
+        let left =
+            self.shared.config.timing.now().block_time.saturating_sub(running.since.elapsed());
         let params = HeightParams::new(ValidatorSet::from_start(start), timeouts, Some(left));
         let started = match self.state.port.take() {
             Some(StartPort::First(reply)) => reply.send((height.into(), params)).is_ok(),

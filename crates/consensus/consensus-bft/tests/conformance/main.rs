@@ -35,10 +35,14 @@ impl Bft {
 
     fn config(member: &Member) -> BftConfig {
         BftConfig {
-            propose_timeout: member.propose_timeout,
-            propose_delta: Duration::from_millis(500),
-            vote_timeout: Duration::from_millis(500),
-            vote_delta: Duration::from_millis(250),
+            timing: ande_consensus_bft::Timing {
+                block_time: member.block_time,
+                propose_timeout: member.propose_timeout,
+                propose_delta: Duration::from_millis(500),
+                vote_timeout: Duration::from_millis(500),
+                vote_delta: Duration::from_millis(250),
+            }
+            .into(),
             ..BftConfig::new(
                 member.dir.clone(),
                 member.listen,

@@ -18,8 +18,8 @@ async fn the_poster_waits_for_the_cutting_of_one_batch_and_not_of_all() {
         store,
         L2_CHAIN_ID,
         GENESIS,
-        config.cut_rules(),
-        <_>::default(),
+        config.cut_rules().into(),
+        None.into(),
         Address::ZERO,
         room,
     );

@@ -119,7 +119,7 @@ pub async fn sample_fee_fund(store: Store, evm: EvmReader, finances: watch::Send
             }
             Ok(None) => {
                 let is_due = count.is_multiple_of(INTERVALS_PER_WARNING);
-                if is_due && needs_fund(evm.fee_schedule(), now_ms() / 1_000) {
+                if is_due && needs_fund(&evm.fee_schedule(), now_ms() / 1_000) {
                     warn!(
                         fund = %FUND,
                         "the genesis file schedules fees, but they stay off until the fee fund is \

@@ -14,8 +14,11 @@
 mod bridge;
 mod consensus;
 mod coordinator;
+mod forks;
 
 pub use bridge::{BridgeCapabilities, LimitedBridge, token_bridge_queues_debts};
 pub use consensus::ConsensusCapabilities;
 pub(crate) use consensus::check_version;
 pub use coordinator::{recovery_end, trace_submissions};
+pub use forks::has_parameters;
+pub(crate) use forks::parameter_changes;

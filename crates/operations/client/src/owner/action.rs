@@ -5,7 +5,7 @@ use ande_contracts::{
     AndeAdmin::{proposeCall, withdrawCall},
     AndeBridge::setCapCall,
     AndeConsensus::{disablePermissionedCall, setAllowedCall, setGuardianCall, setParamCall},
-    AndeForks::{announceCall, cancelCall},
+    AndeForks::{announceCall, announceParametersCall, cancelCall},
 };
 
 use super::parameters::{Parameter, date};
@@ -76,6 +76,11 @@ fn describe_forks_call(contract: Address, input: &[u8]) -> Option<String> {
     if let Ok(call) = announceCall::abi_decode_validate(input) {
         let (name, time) = (plain(&call.name), date(call.time));
         return Some(format!("announce the fork {name:?} for {time} in {contract}"));
+    }
+    if let Ok(call) = announceParametersCall::abi_decode_validate(input) {
+        let values = ande_l1::parameter_change(call.time, &call.settings).describe().join(", ");
+        let time = if call.time == 0 { "the end of the notice".into() } else { date(call.time) };
+        return Some(format!("announce {values} for {time} in {contract}"));
     }
     (input == cancelCall::SELECTOR).then(|| format!("cancel the fork announced in {contract}"))
 }

@@ -3,6 +3,7 @@
 use alloy::primitives::Address;
 use ande_contracts::AndeForks;
 use ande_execution::EvmGenesis;
+use ande_l1::ForkContract;
 use ande_primitives::forks::Fork;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 
@@ -40,22 +41,35 @@ pub async fn announce_fork(
     if announced.name == name && announced.time == at {
         return Ok(Change { call, is_in_effect: true });
     }
-    let now = l1_time(session.deployment.consensus.provider()).await?;
-    ensure!(at > now, "{} is in the past; check --at", date(at));
+    note_postponement(session, state.notice, Some(at)).await?;
     if !announced.name.is_empty() {
         let (name, time) = (&announced.name, date(announced.time));
         note(&format!("this replaces the announcement of {name} for {time}"));
     }
+    Ok(Change { call, is_in_effect: false })
+}
+
+/// Says when a change can activate at the earliest, unless `at` leaves enough time.
+pub(super) async fn note_postponement(
+    session: &Session,
+    notice: u64,
+    at: Option<u64>,
+) -> Result<()> {
+    let now = l1_time(session.deployment.consensus.provider()).await?;
+    if let Some(at) = at {
+        ensure!(at > now, "{} is in the past; check --at", date(at));
+    }
     let delay = session.timelock.as_ref().map_or(0, |timelock| timelock.delay);
-    let lead = delay.saturating_add(state.notice);
-    if at < now.saturating_add(lead) {
+    let lead = delay.saturating_add(notice);
+    let earliest = now.saturating_add(lead);
+    if at.is_none_or(|at| at < earliest) {
         note(&format!(
-            "the fork will activate later than --at: the owner's delay and the notice period \
-             add up to {}",
+            "the change activates after {}: the owner's delay and the notice period add up to {}",
+            date(earliest),
             format_duration(lead)
         ));
     }
-    Ok(Change { call, is_in_effect: false })
+    Ok(())
 }
 
 /// Returns the change that withdraws the announced fork.
@@ -71,10 +85,19 @@ pub async fn cancel_fork(
     if is_in_effect && let Some(locked) = state.lockedIn.last().filter(|it| it.time > now) {
         bail!("{} is locked in for {}, which cannot change", locked.name, date(locked.time));
     }
+    if is_in_effect {
+        let client = session.deployment.client().await?;
+        let contract = ForkContract { address, consensus: state.consensus };
+        let read = contract.read(&client, &client.latest_block().await?, &<_>::default()).await?;
+        if let Some(locked) = read.changes.last().filter(|it| it.time > now) {
+            let (values, time) = (locked.describe().join(", "), date(locked.time));
+            bail!("{values} is locked in for {time}; schedule other values with `ande owner set`");
+        }
+    }
     Ok(Change { call: Call::new(address, &AndeForks::cancelCall {}), is_in_effect })
 }
 
-async fn read(
+pub(super) async fn read(
     contract: Option<Address>,
     of_genesis: Option<Address>,
     session: &Session,

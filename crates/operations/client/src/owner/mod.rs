@@ -3,6 +3,8 @@
 //! [`execute`] runs after the delay.
 
 mod action;
+mod chain_parameters;
+mod chain_values;
 mod change;
 mod fork;
 mod operation;
@@ -14,6 +16,7 @@ mod tasks;
 mod timelock;
 
 pub use self::{
+    chain_parameters::{ChainSetting, Launched, ScheduledValue},
     change::{Change, apply},
     fork::{announce_fork, cancel_fork},
     operation::State,

@@ -11,7 +11,13 @@ use ande_contracts::AndeConsensus::{AllowedSet, ParamUpdated};
 use eyre::Result;
 use serde::Serialize;
 
-use super::{action, operation::State, parameters::PARAMETERS, timelock::Timelock};
+use super::{
+    action,
+    chain_parameters::{ChainParameters, ChainSetting, Launched},
+    operation::State,
+    parameters::PARAMETERS,
+    timelock::Timelock,
+};
 use crate::{deployment::Deployment, events::EventSearch, proposal::Administered};
 
 /// The owner's settings and pending operations.
@@ -27,6 +33,10 @@ pub struct Overview {
     pub allowed: Option<BTreeSet<Address>>,
     /// The parameters that `setParam` changes.
     pub parameters: Vec<Setting>,
+    /// The parameters that `AndeForks` changes. Empty without a network file or a configuration.
+    pub chain_parameters: Vec<ChainSetting>,
+    /// The changes of those that are locked in, as entries of `config.parameters` in a genesis file.
+    pub locked_in: Vec<serde_json::Value>,
     /// The timelock's operations that are waiting or ready.
     pub pending: Vec<Pending>,
 }
@@ -57,8 +67,13 @@ pub struct Pending {
 pub async fn overview(
     deployment: &Deployment,
     contracts: Option<&Administered>,
+    launched: Option<&Launched>,
     search: EventSearch,
 ) -> Result<Overview> {
+    let chain = match launched {
+        Some(launched) => Some(ChainParameters::read(deployment, launched).await?),
+        None => None,
+    };
     let consensus = &deployment.consensus;
     let (owner, config) = (consensus.owner().call().await?, consensus.config().call().await?);
     let timelock = Timelock::at(owner, consensus.provider()).await?;
@@ -75,6 +90,8 @@ pub async fn overview(
         guardian: Some(consensus.guardian().call().await?).filter(|it| !it.is_zero()),
         allowed: config.permissioned.then_some(allowed),
         parameters: parameters.collect(),
+        chain_parameters: chain.iter().flat_map(ChainParameters::settings).collect(),
+        locked_in: chain.iter().flat_map(|it| &it.read.changes).map(|it| it.to_entry()).collect(),
         pending: match &timelock {
             Some(timelock) => pending(timelock, deployment, contracts, search).await?,
             None => Vec::new(),

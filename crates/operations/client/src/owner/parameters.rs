@@ -4,8 +4,10 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use alloy::primitives::{B256, U256};
 use ande_contracts::AndeConsensus::ConsensusConfig;
+use ande_primitives::forks;
 use eyre::{ContextCompat as _, Result, ensure};
 
+use super::chain_values;
 use crate::amount::{format_tokens, parse_units};
 
 /// The values of `ScheduleMode`, in order.
@@ -63,9 +65,15 @@ pub(super) static PARAMETERS: [Parameter; 14] = [
 
 /// A parameter with a new value.
 #[derive(Clone, Debug)]
-pub struct Assignment {
-    pub(super) parameter: &'static Parameter,
-    pub(super) value: U256,
+pub struct Assignment(pub(super) Target);
+
+/// The contract that holds a parameter.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Target {
+    /// The consensus contract.
+    Consensus(&'static Parameter, U256),
+    /// `AndeForks`.
+    Chain(forks::Parameter, u128),
 }
 
 impl Assignment {
@@ -74,12 +82,25 @@ impl Assignment {
         let (name, value) =
             text.split_once('=').wrap_err("write NAME=VALUE, as in minStake=2000")?;
         let name = name.replace(['-', '_'], "");
+        let of_chain = forks::Parameter::ALL;
+        if let Some(parameter) =
+            of_chain.into_iter().find(|it| it.name().eq_ignore_ascii_case(&name))
+        {
+            return Ok(Self(Target::Chain(parameter, chain_values::parse(parameter, value)?)));
+        }
         let parameter = PARAMETERS.iter().find(|it| it.name.eq_ignore_ascii_case(&name));
         let parameter = parameter.wrap_err_with(|| {
-            let names: Vec<_> = PARAMETERS.iter().map(|it| it.name).collect();
-            format!("the parameters are {}", names.join(", "))
+            let names = PARAMETERS.iter().map(|it| it.name).chain(of_chain.map(|it| it.name()));
+            format!("the parameters are {}", names.collect::<Vec<_>>().join(", "))
         })?;
-        Ok(Self { parameter, value: parameter.parse(value)? })
+        Ok(Self(Target::Consensus(parameter, parameter.parse(value)?)))
+    }
+
+    pub(super) const fn name(&self) -> &'static str {
+        match self.0 {
+            Target::Consensus(parameter, _) => parameter.name,
+            Target::Chain(parameter, _) => parameter.name(),
+        }
     }
 }
 
@@ -191,8 +212,9 @@ mod tests {
             ("maxWeightBps", "0", 0),
         ] {
             let parsed = Assignment::parse(&format!("{name}={text}")).unwrap();
-            assert_eq!(parsed.value, U256::from(value));
-            assert_eq!(parsed.parameter.format(parsed.value), text);
+            let Target::Consensus(parameter, parsed) = parsed.0 else { panic!("{name}") };
+            assert_eq!(parsed, U256::from(value));
+            assert_eq!(parameter.format(parsed), text);
         }
     }
 

@@ -4,21 +4,41 @@ use std::collections::BTreeSet;
 
 use alloy::primitives::{Address, U256};
 use ande_contracts::{AndeBridge, AndeConsensus};
+use ande_primitives::forks::ParameterValues;
 use eyre::{Result, ensure};
 
-use super::{change::Change, parameters::Assignment, session::Session};
+use super::{
+    chain_parameters::{self, Launched},
+    change::Change,
+    parameters::{Assignment, Target},
+    session::Session,
+};
 use crate::{proposal::Asset, send::Call, text::note};
 
-/// Returns the changes that set parameters, in the given order.
-pub async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Change>> {
+/// Returns the changes that set parameters, in the given order. The chain's parameters come last, as
+/// one announcement for the Unix time `at`.
+pub async fn set(
+    session: &Session,
+    assignments: &[Assignment],
+    launched: Option<&Launched>,
+    at: Option<u64>,
+) -> Result<Vec<Change>> {
     let consensus = &session.deployment.consensus;
-    let mut changes = Vec::new();
-    for (index, Assignment { parameter, value }) in assignments.iter().enumerate() {
-        let name = parameter.name;
+    let (mut changes, mut of_chain) = (Vec::new(), ParameterValues::default());
+    for (index, assignment) in assignments.iter().enumerate() {
+        let name = assignment.name();
         ensure!(
-            assignments[..index].iter().all(|other| other.parameter.name != name),
+            assignments[..index].iter().all(|other| other.name() != name),
             "{name} is given twice"
         );
+        let (parameter, value) = match &assignment.0 {
+            Target::Consensus(parameter, value) => (parameter, value),
+            Target::Chain(parameter, value) => {
+                of_chain.set(*parameter, *value);
+                continue;
+            }
+        };
+        ensure!(at.is_none(), "{name} changes with the next frozen set, so it takes no --at");
         if name == "minValidators" {
             // The contract accepts such a value.
             let active = consensus.getActiveValidatorsCount().call().await?;
@@ -32,6 +52,9 @@ pub async fn set(session: &Session, assignments: &[Assignment]) -> Result<Vec<Ch
         let call = AndeConsensus::setParamCall { key: parameter.key(), value: *value };
         // No view returns the values that wait for the next set, so the simulation decides.
         changes.push(Change { call: Call::new(*consensus.address(), &call), is_in_effect: false });
+    }
+    if of_chain != ParameterValues::default() {
+        changes.push(chain_parameters::announce(session, launched, &of_chain, at).await?);
     }
     Ok(changes)
 }

@@ -43,7 +43,7 @@ pub(crate) async fn configure(cluster: &mut TestCluster, index: usize, more: Val
 }
 
 /// What the status of a node has at `pointer`, once that is as wanted.
-async fn wait_status(
+pub(crate) async fn wait_status(
     cluster: &TestCluster,
     node: usize,
     pointer: &str,

@@ -28,6 +28,7 @@ mod monitoring;
 mod outage;
 mod overload;
 mod page;
+mod parameters;
 mod payloads;
 mod pools;
 mod posting;

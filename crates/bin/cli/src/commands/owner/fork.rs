@@ -37,7 +37,7 @@ fn parse_fork(text: &str) -> Result<Fork> {
     )
 }
 
-fn parse_time(text: &str) -> Result<u64> {
+pub(super) fn parse_time(text: &str) -> Result<u64> {
     let parsed = || {
         let time = humantime::parse_rfc3339(text).ok()?;
         Some(time.duration_since(UNIX_EPOCH).ok()?.as_secs())

@@ -32,17 +32,23 @@ pub(crate) enum OwnerCommand {
     #[command(after_help = "Example:\n  \
         ande owner show --network network.json --l1-rpc https://l1.example")]
     Show(Search),
-    /// Change parameters, from the next validator set that is frozen
+    /// Change parameters of the validator set, fees, blocks or batches
     ///
-    /// `ande owner show` lists the parameters. The contract checks each value in the given order.
+    /// `ande owner show` lists the parameters. Those of the validator set apply from the next frozen
+    /// set. All others apply on every node after the notice period, once a quorum of validators is ready.
     #[command(after_help = "Examples:\n  \
         ande owner set minStake=2000 unbondingDelay=28d --config node.toml --key owner.key\n  \
+        ande owner set minFee=0.02gwei gasLimit=100000000 --config node.toml --key owner.key\n  \
         ande owner set haltTimeout=5d --network network.json --l1-rpc https://l1.example \
         --from 0x3C44... --safe-batch halt-timeout.json")]
     Set {
-        /// A parameter and its value. Amounts are in tokens, and durations have a unit, as in 36h
+        /// A parameter and its value. Stake is in tokens. Fees and durations have a unit, as in 0.02gwei or 36h
         #[arg(value_name = "NAME=VALUE", required = true, value_parser = Assignment::parse)]
         assignments: Vec<Assignment>,
+        /// Earliest activation of fees, blocks and batches: a time in UTC such as
+        /// 2027-03-01T12:00:00Z, or a Unix time [default: the end of the notice period]
+        #[arg(long, value_name = "TIME", value_parser = fork::parse_time)]
+        at: Option<u64>,
         #[command(flatten)]
         account: Account,
     },
@@ -79,7 +85,7 @@ pub(crate) enum OwnerCommand {
         #[command(flatten)]
         account: Account,
     },
-    /// Withdraw the announcement of a hard fork that is not locked in yet
+    /// Withdraw the announcement of a hard fork or of parameters that is not locked in yet
     #[command(after_help = "Example:\n  ande owner cancel-fork --config node.toml --key owner.key")]
     CancelFork {
         #[command(flatten)]
@@ -196,12 +202,16 @@ impl OwnerCommand {
             Self::Show(search) => {
                 let deployment = chain.open().await?;
                 let contracts = find_admin(chain, &deployment).await;
-                let found = overview(&deployment, contracts.as_ref(), search.events()).await?;
+                let launched = chain.launched()?;
+                let found =
+                    overview(&deployment, contracts.as_ref(), launched.as_ref(), search.events())
+                        .await?;
                 return output.show(&found, screen::overview);
             }
-            Self::Set { assignments, account } => {
+            Self::Set { assignments, at, account } => {
                 let session = open(&account).await?;
-                apply(set(&session, &assignments).await?, session).await
+                apply(set(&session, &assignments, chain.launched()?.as_ref(), at).await?, session)
+                    .await
             }
             Self::Allow(Listed { owners, account }) => {
                 let session = open(&account).await?;

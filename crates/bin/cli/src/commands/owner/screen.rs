@@ -1,7 +1,10 @@
 //! Formats the text output of `ande owner`.
 
 use ande_client::{
-    owner::{Outcome, Overview, Pending, Setting, State, date, format_duration},
+    owner::{
+        ChainSetting, Outcome, Overview, Pending, ScheduledValue, Setting, State, date,
+        format_duration,
+    },
     text::table,
 };
 use eyre::Result;
@@ -56,7 +59,8 @@ pub(super) fn overview(overview: &Overview) -> String {
         let next = next.as_ref().map(|next| format!(", then {next} from the next frozen set"));
         vec![(*name).to_owned(), format!("{value}{}", next.unwrap_or_default())]
     };
-    let rows: Vec<_> = overview.parameters.iter().map(row).collect();
+    let of_chain = overview.chain_parameters.iter().map(chain_row);
+    let rows: Vec<_> = overview.parameters.iter().map(row).chain(of_chain).collect();
     lines.push(format!("\n{}", table(&["PARAMETER", "VALUE"], &rows)));
     for Pending { state, changes } in &overview.pending {
         lines.extend(match *state {
@@ -70,4 +74,12 @@ pub(super) fn overview(overview: &Overview) -> String {
     }
     lines.extend(overview.pending.is_empty().then(|| "No operation is pending.".to_owned()));
     lines.join("\n") + "\n"
+}
+
+fn chain_row(ChainSetting { name, value, scheduled }: &ChainSetting) -> Vec<String> {
+    let later = scheduled.iter().map(|ScheduledValue { value, time, is_locked_in }| {
+        let open = if *is_locked_in { "" } else { " or later, once a quorum is ready" };
+        format!(", then {value} from {}{open}", date(*time))
+    });
+    vec![(*name).to_owned(), later.fold(value.clone(), |all, next| all + &next)]
 }

@@ -9,7 +9,7 @@ use alloy::{
     sol_types::SolCall as _,
 };
 use ande_client::amount::wei;
-use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeSponsor, AndeToken};
+use ande_contracts::{AndeAttesters, AndeBridge, AndeConsensus, AndeForks, AndeSponsor, AndeToken};
 use ande_devnet::repository_root;
 use ande_execution::EvmGenesis;
 use serde_json::{Value, json};
@@ -126,11 +126,14 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     l1.send(GUARDIAN, at("bridge"), AndeBridge::strikeCall::new((0,)).abi_encode()).await;
     let rotate = AndeAttesters::rotateCall::new((stranger, "http://b:1".to_owned()));
     l1.send(ATTESTER, at("attesters"), rotate.abi_encode()).await;
+    let setting = AndeForks::Setting { key: B256::right_padding_from(b"minFee"), value: 7 };
+    let announce = AndeForks::announceParametersCall { settings: vec![setting], time: 0 };
     let set_cap = |token| AndeBridge::setCapCall::new((token, wei(7))).abi_encode();
     for (to, input) in [
         (at("consensus"), AndeConsensus::setParamCall::new(set_param).abi_encode()),
         (at("consensus"), AndeConsensus::setGuardianCall::new((stranger,)).abi_encode()),
         (at("consensus"), AndeConsensus::setAllowedCall::new((stranger, true)).abi_encode()),
+        (at("forks"), announce.abi_encode()),
         (at("bridge"), set_cap(Address::ZERO)),
         (at("bridge"), set_cap(at("stake_token"))),
         (timelock, grantRoleCall::new((keccak256("PROPOSER_ROLE"), stranger)).abi_encode()),
@@ -143,19 +146,20 @@ async fn the_last_validator_launches_the_chain_and_verify_names_each_change() {
     l1.rpc("anvil_setCode", json!([duties, Bytes::from(code)])).await;
     let found = user.differences(&l1);
     let expected = [
-        "the parameter jailDuration becomes 9",
+        "note: the parameter jailDuration becomes 9",
+        "note: the owner has scheduled minFee = 7 for when a quorum is ready, by transaction 0x",
         &format!("the guardian is {stranger}"),
-        &format!("{stranger} may register"),
+        &format!("note: {stranger} may register a validator, by transaction 0x"),
         "note: the deposit cap is now 7 ether",
         &format!("note: the deposit cap of the token {} is now 7", at("stake_token")),
         &format!("note: the attester committee is now 1 of [{stranger}]"),
         "note: the guardian's strike has stopped records and deposits since 20",
-        &format!("{stranger} has the timelock's proposer role"),
+        &format!("{stranger} has the timelock's proposer role, by transaction 0x"),
         &format!("ConsensusDuties at {duties} has other code"),
         "note: the owner has scheduled the operation",
     ];
     assert_contains(&found, &expected);
-    assert_eq!(found.matches("differs: ").count(), 5, "{found}");
+    assert_eq!(found.matches("differs: ").count(), 3, "{found}");
 }
 
 /// The hidden call changes nothing that `verify` could read afterwards.

@@ -61,7 +61,7 @@ impl Scene {
         let peers = [(); 6].map(|()| PeerId::random());
         let listed =
             (0..=OUTSIDER).map(|index| (peers[index], key(index as u8).address())).collect();
-        let rates = Rates { block_time: Duration::from_secs(1) };
+        let rates = Rates { block_time: Duration::from_secs(1).into() };
         Self {
             admission: Admission::new(EngineVerifier::new(domain(), height_sets), rates),
             roster: Roster { listed, ..Roster::default() },

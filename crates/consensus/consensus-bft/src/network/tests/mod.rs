@@ -67,7 +67,11 @@ impl Node {
         Self(BftConfig {
             listen,
             node_key,
-            block_time: FAST_BLOCKS,
+            timing: crate::Timing {
+                block_time: FAST_BLOCKS,
+                ..crate::config::tests::config().timing.now()
+            }
+            .into(),
             ..crate::config::tests::config()
         })
     }
@@ -78,7 +82,7 @@ impl Node {
     }
 
     fn rates(&self) -> Rates {
-        Rates { block_time: self.0.block_time }
+        Rates::new(&self.0)
     }
 
     /// The node's port tells its metrics apart from those of other nodes.
@@ -92,7 +96,7 @@ impl Node {
     }
 
     fn start(&self, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {
-        self.start_with(config::forwarding_delay(&self.0), peers)
+        self.start_with(config::forwarding_delay(self.0.timing.now()), peers)
     }
 
     fn start_with(&self, delay: Duration, peers: &watch::Sender<Vec<PeerAddress>>) -> Handle {

@@ -8,7 +8,8 @@ use std::{collections::HashSet, path::Path, sync::Arc, time::Duration};
 use alloy_primitives::{Address, B256, Bytes, keccak256};
 use alloy_trie::root::ordered_trie_root_with_encoder;
 use ande_batcher::{
-    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, DataChoice, Ledger,
+    Batcher, BatcherConfig, BatcherError, BatcherParts, CheckpointService, DataChoice, Fees,
+    Ledger,
     celestia::{BlobNamespace, CelestiaLayer, CelestiaOptions, test_support::LocalNode},
     follow_cut_rules,
 };
@@ -291,12 +292,13 @@ impl Node {
         let (view, reader) = reader.spawn(store.clone(), shutdown.clone());
         let room = watch::Sender::default();
         follow_cut_rules(&store, &self.config.cut_rules(), &*signer).await.unwrap();
+        let fees = self.fees.clone();
         let ledger = Ledger::new(
             store.clone(),
             L2_CHAIN_ID,
             GENESIS,
-            self.config.cut_rules(),
-            self.fees.clone(),
+            self.config.cut_rules().into(),
+            Fees::new(move |time| fees.at(time).copied()),
             self.validator.key.address(),
             room.clone(),
         );
@@ -352,7 +354,7 @@ impl Node {
             keeper.run(self.config.tick(), shutdown.clone())
         });
         let batcher = Batcher::new(
-            self.config,
+            self.config.into(),
             BatcherParts {
                 ledger: ledger.clone(),
                 service: service.clone(),

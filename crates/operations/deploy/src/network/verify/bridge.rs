@@ -15,17 +15,17 @@ use ande_contracts::{
 };
 use eyre::Result;
 
-use super::findings::Findings;
+use super::{events::Events, findings::Findings};
 use crate::{
     l1::L1,
     network::{l1_checks::decimals_of, launch::Launch, spec::Bridge},
 };
 
-/// Compares the bridge's storage. `caps` are the bridge's events.
+/// Compares the bridge's storage.
 pub(super) async fn compare_state(
     l1: &L1,
     launch: &Launch,
-    caps: &[CapSet],
+    events: &Events,
     findings: &mut Findings,
 ) -> Result<()> {
     let Some(planned) = &launch.spec.bridge else { return Ok(()) };
@@ -43,7 +43,7 @@ pub(super) async fn compare_state(
     findings.expect("the withdrawal delay in seconds", &state.delay, &planned.delay);
 
     let notes = &mut findings.notes;
-    note_caps(l1, &bridge, planned, caps, notes).await?;
+    note_caps(l1, &bridge, planned, events, notes).await?;
     note_committee(l1, at.attesters, planned, notes).await?;
     if state.strikeTime != 0 {
         let since = date(state.strikeTime);
@@ -59,21 +59,28 @@ async fn note_caps(
     l1: &L1,
     bridge: &AndeBridgeInstance<DynProvider>,
     planned: &Bridge,
-    events: &[CapSet],
+    events: &Events,
     notes: &mut Vec<String>,
 ) -> Result<()> {
+    let cause = |token| events.cause(|it: &CapSet| it.token == token);
     let cap = bridge.cap().call().await?;
     if cap != planned.cap {
-        notes.push(format!("the deposit cap is now {} ether", format_tokens(cap)));
+        notes.push(format!(
+            "the deposit cap is now {} ether{}",
+            format_tokens(cap),
+            cause(Address::ZERO)
+        ));
     }
     let listed = planned.token_caps.iter().map(|it| it.token);
-    let tokens: BTreeSet<_> = events.iter().map(|it| it.token).chain(listed).collect();
+    let tokens: BTreeSet<_> =
+        events.all::<CapSet>().iter().map(|it| it.token).chain(listed).collect();
     for token in tokens.into_iter().filter(|token| !token.is_zero()) {
         let cap = bridge.tokenCap(token).call().await?;
         let first = planned.token_caps.iter().find(|it| it.token == token);
         if cap != first.map(|it| it.amount).unwrap_or_default() {
             let cap = format_units(cap, decimals_of(l1, token).await?);
-            notes.push(format!("the deposit cap of the token {token} is now {cap}"));
+            notes
+                .push(format!("the deposit cap of the token {token} is now {cap}{}", cause(token)));
         }
     }
     Ok(())

@@ -17,8 +17,19 @@ pub struct Findings {
 
 impl Findings {
     pub(super) fn expect<T: PartialEq + Debug>(&mut self, what: &str, found: &T, expected: &T) {
+        self.explain(what, found, expected, "");
+    }
+
+    /// Like [`expect`](Self::expect). `cause` names the transaction that has set the value.
+    pub(super) fn explain<T: PartialEq + Debug>(
+        &mut self,
+        what: &str,
+        found: &T,
+        expected: &T,
+        cause: &str,
+    ) {
         if found != expected {
-            self.differences.push(format!("{what} is {found:?}, expected {expected:?}"));
+            self.differences.push(format!("{what} is {found:?}, expected {expected:?}{cause}"));
         }
     }
 }

@@ -1,7 +1,9 @@
 //! Compares L1 and `network.json` with what follows from `network.toml`.
 
 mod bridge;
+mod events;
 mod findings;
+mod parameters;
 mod proxies;
 mod state;
 

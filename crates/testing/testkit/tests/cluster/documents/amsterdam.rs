@@ -18,7 +18,7 @@ use ande_contracts::{
 use ande_deploy::genesis::{Executor, L2_CHAIN_ID, write_genesis};
 use ande_devnet::{Account, BANK_KEY, Launch, OnOrphan, Process, in_path};
 use ande_l1::{BridgeView, Coordinators, L1Client, L1View};
-use ande_primitives::fees::{Cursor, FeeParams, FeeSchedule};
+use ande_primitives::fees::{Cursor, FeeParams};
 use ande_store::{ChainIdentity, Store};
 use ande_testkit::ExecutionClient;
 use eyre::{ContextCompat as _, Result, WrapErr as _, ensure};
@@ -259,8 +259,8 @@ async fn check_report(network: &Network, genesis_hash: B256, data: &Path) -> Res
         store,
         L2_CHAIN_ID,
         genesis_hash,
-        rules,
-        FeeSchedule::default(),
+        rules.into(),
+        None.into(),
         Address::ZERO,
         room,
     );

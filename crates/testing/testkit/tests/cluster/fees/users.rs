@@ -164,7 +164,7 @@ pub(crate) async fn floor(rpc: &Rpc) -> Result<u128> {
 }
 
 /// Spreads a load over the [`SENDERS`], and returns the receipt of each sender's last transaction.
-pub(super) async fn send(rpc: &Rpc, load: &[Action], tip: Tip) -> Result<Vec<TransactionReceipt>> {
+pub(crate) async fn send(rpc: &Rpc, load: &[Action], tip: Tip) -> Result<Vec<TransactionReceipt>> {
     let shares = load.chunks(load.len().div_ceil(SENDERS.len()));
     try_join_all(SENDERS.zip(shares).map(async |(account, share)| {
         User::new(rpc, account).await?.send(rpc, share.iter().copied(), tip).await
