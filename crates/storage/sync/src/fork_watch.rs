@@ -30,7 +30,8 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// Time after which the same warning is logged again.
 const REMINDER_INTERVAL: Duration = Duration::from_secs(3_600);
 
-/// Reads the fork contract every `pause`, and applies and publishes each newer schedule.
+/// Reads the fork contract every `pause`, and applies and publishes each newer schedule. While an
+/// announcement is open or the horizon is near, it reads each new final block.
 ///
 /// # Errors
 /// The schedule cannot be stored. The function does not return otherwise.
@@ -43,11 +44,20 @@ pub async fn follow_fork_contract(
     published: watch::Sender<Forks>,
 ) -> Result<(), SyncError> {
     let mut forks = published.borrow().clone();
+    let (mut tried, mut tried_at) = (forks.read.block, Instant::now());
     loop {
-        tokio::time::sleep(pause).await;
+        tokio::time::sleep(pause.min(INTERVAL)).await;
+        let final_block = l1.borrow().final_block;
+        let soon = now_ms() / 1_000 + 2 * pause.as_secs();
+        let is_urgent =
+            forks.read.announced.is_some() || forks.read.horizon.is_none_or(|it| it <= soon);
+        let is_due = tried_at.elapsed() >= pause || is_urgent && final_block > tried;
+        if !is_due || final_block <= forks.read.block {
+            continue;
+        }
+        (tried, tried_at) = (final_block, Instant::now());
         let (known, known_changes) = (forks.read.locked_in.len(), forks.read.changes.len());
-        let is_newer = l1.borrow().final_block > forks.read.block;
-        if !is_newer || !forks.read_again(&reader).await {
+        if !forks.read_again(&reader).await {
             continue;
         }
         // The schedule must be on disk before a signal is sent, and in the EVM before the
@@ -162,7 +172,10 @@ impl ForkWatch {
             voters.into_iter().map(|it| ValidatorLabels { validator: it.name }).collect();
         for labels in &now {
             // A fork that only a few validators claim must raise no alert about the others.
-            let mut real = outlook.upgrades.iter().filter(|it| it.is_own || it.has_quorum);
+            let real = outlook.upgrades.iter().filter(|it| it.is_own || it.has_quorum);
+            // Nor must a change of parameters, before the first signals are final.
+            let mut real =
+                real.filter(|it| !it.is_announced || it.changes.is_empty() || !it.ready.is_empty());
             let missed = real.find(|upgrade| upgrade.not_ready.contains(&labels.validator));
             gauges.set(labels, missed.map_or(0, |upgrade| upgrade.time.max(1)));
         }

@@ -2,10 +2,11 @@
 
 use crate::{Alert, Case, Severity::*};
 
-const CHANGES: &str = "A name such as `fees3fa29c1d77e0` or `gaslimit3fa29c1d77e0` is no Ethereum \
-                       fork. It is the hash of the entry of `config.fees` or `config.gasLimits` \
-                       with that time. Give all nodes the same lists in their genesis files, and a \
-                       version that supports them. `ande fees` shows a node's future entries.";
+const CHANGES: &str = "A name that starts with `fees`, `gaslimit` or `params` is the hash of a \
+                       [change of parameters](../chain-owners/parameters.md). If the change is on \
+                       L1, the node must read L1, and its log says why it does not signal. \
+                       Otherwise give all nodes the same `config.fees`, `config.gasLimits` and \
+                       `config.parameters` in their genesis files.";
 
 pub(super) const ALERTS: &[Alert] = &[
     Alert {
@@ -17,7 +18,7 @@ pub(super) const ALERTS: &[Alert] = &[
                   week",
         meaning: "The validator's version does not support the fork, or its genesis file has a \
                   different activation time or none. The validator will stop voting at the fork, \
-                  which reduces fault tolerance. A scheduled change of fees or of the gas limit \
+                  which reduces fault tolerance. A scheduled change of parameters \
                   counts as a fork.",
         look: &["curl -s $OPS/status | jq .forks.upgrades"],
         act: &[
@@ -49,7 +50,7 @@ pub(super) const ALERTS: &[Alert] = &[
                   already stopped",
         meaning: "The node's version does not support the fork, or too few validators share the \
                   node's rules after the fork. The node accepts no block from the activation time \
-                  on. It loses no data. A scheduled change of fees or of the gas limit counts as a \
+                  on. It loses no data. A scheduled change of parameters counts as a \
                   fork.",
         look: &["curl -s $OPS/status | jq .forks"],
         act: &[

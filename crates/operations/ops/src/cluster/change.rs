@@ -23,7 +23,7 @@ use serde::Serialize;
 use url::Url;
 
 use super::{
-    members::{local_provider, newcomer, position, voters},
+    members::{local_provider, newcomer, position, voters, with_present_pace},
     readiness::require_fit,
 };
 use crate::{config::load_with_members, fitness::Role};
@@ -137,7 +137,8 @@ impl Change {
         let provider = local_provider(&config)?;
         let latest = provider.get_block_number().await;
         let latest = latest.wrap_err("the local node does not respond")?;
-        let blocks = delay.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
+        let block_time = with_present_pace(config.clone()).await?.chain.block_time;
+        let blocks = delay.as_millis().div_ceil(block_time.as_millis().max(1));
         let next = ClusterConfig {
             // The previous change may not have taken effect yet.
             first: Height(latest + 1 + u64::try_from(blocks)?).max(last.first.next()),

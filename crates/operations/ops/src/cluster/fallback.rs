@@ -20,7 +20,9 @@ use serde::Serialize;
 use url::Url;
 
 use super::{
-    members::{REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc, voters},
+    members::{
+        REQUEST_TIMEOUT, local_provider, newcomer, provider_of, rpc, voters, with_present_pace,
+    },
     readiness::require_fit,
 };
 use crate::fitness::Role;
@@ -80,7 +82,8 @@ pub async fn propose(
     if !force {
         require_fit(config, voters(mode, &members), |_| Role::Voter).await?;
     }
-    let blocks = time.as_millis().div_ceil(config.chain.block_time.as_millis().max(1));
+    let block_time = with_present_pace(config.clone()).await?.chain.block_time;
+    let blocks = time.as_millis().div_ceil(block_time.as_millis().max(1));
     let mut first = Height(latest + 1 + u64::try_from(blocks)?);
     let key = read_validator_key(owner_key)?;
     match owner(&config.l1).await {

@@ -8,7 +8,7 @@ use ande_config::{ClusterMember, Mode, NodeConfig};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
-use crate::nodes::{ask_one, direct_client};
+use crate::nodes::{NodeStatus, ask_one, direct_client};
 
 /// Timeout for a request to a node.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
@@ -68,6 +68,17 @@ pub fn rpc(config: &NodeConfig) -> Result<Url> {
 /// Connects to the JSON-RPC listener of the local node.
 pub fn local_provider(config: &NodeConfig) -> Result<RootProvider> {
     provider_of(rpc(config)?)
+}
+
+/// Returns the configuration with the block time and the heartbeat that the local node has now, after
+/// the changes of parameters. Keeps the configured values if the node does not serve its status.
+pub async fn with_present_pace(mut config: NodeConfig) -> Result<NodeConfig> {
+    let http = direct_client(REQUEST_TIMEOUT)?;
+    if let Ok(NodeStatus { chain, .. }) = ask_one(&http, rpc(&config)?.as_str()).await {
+        config.chain.block_time = Duration::from_millis(chain.block_time_ms);
+        config.chain.heartbeat = Duration::from_millis(chain.heartbeat_ms);
+    }
+    Ok(config)
 }
 
 /// Connects to a member directly, ignoring proxy variables as the members themselves do.

@@ -9,6 +9,6 @@ mod readiness;
 pub use self::{
     change::{Change, Changed},
     fallback::{Proposal, agree, owner, propose},
-    members::{REQUEST_TIMEOUT, local_provider, provider_of, rpc, voters},
+    members::{REQUEST_TIMEOUT, local_provider, provider_of, rpc, voters, with_present_pace},
     readiness::require_fit,
 };

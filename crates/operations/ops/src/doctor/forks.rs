@@ -10,8 +10,7 @@ pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
         findings.fault(
             "fork-stop",
             printable(&warning),
-            "restart the node after upgrading its binary or changing its genesis file; it catches \
-             up by itself",
+            "remove that cause; the node then catches up by itself",
         );
     }
     for upgrade in &status.forks.upgrades {
@@ -22,8 +21,8 @@ pub(super) fn forks(status: &NodeStatus, findings: &mut Findings) {
             findings.warning(
                 "fork-not-ready",
                 what,
-                "all validators need a version that supports the fork, and the same `config` in \
-                 their genesis files",
+                "all validators need a version that supports the change, access to L1, and the same \
+                 `config` in their genesis files; the log of each says why it does not signal",
             );
         }
     }

@@ -26,8 +26,8 @@ pub(super) struct RunningNode {
     ops: OpsEndpoint,
     validator: Address,
     command: Option<Vec<String>>,
-    /// Number of blocks that a restart takes.
-    restart_blocks: u64,
+    /// The time that a restart takes.
+    time: Duration,
 }
 
 #[derive(Deserialize)]
@@ -49,9 +49,7 @@ impl RunningNode {
         let command =
             command.map(|words| words.wrap_err("--restart-with is no command")).transpose()?;
         let time = RESTART_TIME + if command.is_some() { config.drain } else { Duration::ZERO };
-        let restart_blocks = time.div_duration_f64(config.chain.block_time).ceil() as u64;
-        let node =
-            Self { ops: OpsEndpoint::from_config(config)?, validator, command, restart_blocks };
+        let node = Self { ops: OpsEndpoint::from_config(config)?, validator, command, time };
         if node.status().await.is_none() {
             return Ok(None);
         }
@@ -69,14 +67,15 @@ impl RunningNode {
 
     /// Waits until the node's next turn is far away, or its last turn has just ended.
     pub(super) async fn wait_for_gap(&self) -> Result<()> {
-        if self.status().await.is_none_or(|status| status.consensus.rotation.is_none()) {
-            return Ok(());
-        }
+        let status = self.status().await.filter(|status| status.consensus.rotation.is_some());
+        let Some(status) = status else { return Ok(()) };
+        let restart_blocks =
+            (self.time.as_millis() as u64).div_ceil(status.chain.block_time_ms.max(1));
         note("waiting for a gap between this validator's turns");
         let (began, mut was_own_turn) = (Instant::now(), false);
         let mut last_block = (0, began);
         while began.elapsed() < TURN_TIMEOUT && last_block.1.elapsed() < IDLE_TIME {
-            let params = json!([null, self.restart_blocks]);
+            let params = json!([null, restart_blocks]);
             let turns: Vec<Turn> = self.ops.call("ande_getSchedule", params).await?;
             let own = turns.iter().position(|turn| turn.proposer == self.validator);
             if own.is_none() || (was_own_turn && own != Some(0)) {

@@ -7,13 +7,16 @@ use alloy::{
     signers::local::PrivateKeySigner,
 };
 use ande_client::{rpc::Rpc, wait::wait_until};
-use ande_devnet::{Account, Ports, cli_binary};
+use ande_devnet::{Account, Ports, cli_binary, repository_root};
 use ande_testkit::{WrongClock, json_in, run_program, run_program_within};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::devnet::{BUSY, Devnet, LAUNCH};
+use crate::{
+    devnet::{BUSY, Devnet, LAUNCH},
+    fees::users::floor,
+};
 
 const TIMELOCK_SECONDS: u64 = 48 * 3_600;
 
@@ -56,6 +59,27 @@ async fn reaches(chain: &Rpc, time: u64) -> Result<()> {
     .await
 }
 
+/// Returns the commands of the page about parameters, without `ande` and the network file.
+fn parameter_commands(safe: &str) -> Result<[String; 2]> {
+    let page = fs::read_to_string(repository_root().join("docs/chain-owners/parameters.md"))?;
+    let lines = page.lines().filter_map(|line| line.trim().strip_prefix("ande "));
+    let lines =
+        lines.map(|line| line.replace(" --network network.json", "").replace("$SAFE", safe));
+    lines.collect::<Vec<_>>().try_into().ok().wrap_err("the page has other commands")
+}
+
+/// Waits until the validators have locked the documented change in, and lets its notice pass.
+async fn activate_parameters(dir: &Path, show: &str, node: &Rpc) -> Result<()> {
+    wait_until("the change is locked in", LAUNCH, async || {
+        Ok(ande(dir, show).await?["locked_in"].get(0).map(drop))
+    })
+    .await?;
+    ensure!(floor(node).await? < 20_000_000, "the change applies before its notice has passed");
+    ande(dir, "devnet --production --advance 7d").await?;
+    let has_changed = async || Ok((floor(node).await? >= 20_000_000).then_some(()));
+    wait_until("the new minimum fee applies", BUSY, has_changed).await
+}
+
 #[tokio::test]
 async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
     let root = tempfile::tempdir()?;
@@ -84,6 +108,12 @@ async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
     let execute = format!("owner execute {operation} {chain} --key rehearsal/keys/user.key");
     fails(dir, &execute, "the operation is not ready").await?;
 
+    let [set, show] = parameter_commands(safe)?.map(|line| format!("{line} {chain}"));
+    fs::remove_file(dir.join("set.json"))?;
+    let scheduled = ande(dir, &set).await?;
+    let announce = execute.replace(operation, scheduled["operation"].as_str().wrap_err("no ID")?);
+    ande(dir, execute_batch).await?;
+
     let mut time = ande_util::clock::now_ms() / 1_000;
     if WrongClock::new()?.is_some() {
         ensure!(ande(dir, advance).await?["ahead_seconds"] == TIMELOCK_SECONDS);
@@ -91,7 +121,11 @@ async fn an_owner_rehearses_a_launch_and_a_timelocked_change() -> Result<()> {
         let executed = ande(dir, &execute).await?;
         ensure!(executed["state"] == "done", "{executed}");
         reaches(&node, time).await?;
+        ande(dir, &announce).await?;
+        activate_parameters(dir, &show, &node).await?;
         transfer(&rehearsal, &node).await?;
+        ande(dir, &format!("network verify --file rehearsal/team/network.toml --l1-rpc {l1}"))
+            .await?;
     } else {
         println!("faketime is not installed: advancing the clocks is left out");
         fails(dir, advance, "needs libfaketime").await?;

@@ -32,6 +32,7 @@ const ELSEWHERE: &[&str] = &[
     "docs/validators/rewards.md",
     // `production`
     "docs/chain-owners/rehearse.md",
+    "docs/chain-owners/parameters.md",
     // `delay`
     "docs/developers/forced-inclusion.md",
     // `bridge::exit`

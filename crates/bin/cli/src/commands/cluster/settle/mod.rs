@@ -24,7 +24,7 @@ use ande_contracts::AndeConsensus;
 use ande_deploy::{Contracts, Profile, nodes::start_check::check_node_starts};
 use ande_l1::{L1Client, Timing, check_timing};
 use ande_ops::{
-    cluster::{local_provider, require_fit, rpc, voters},
+    cluster::{local_provider, require_fit, rpc, voters, with_present_pace},
     fitness::Role,
 };
 use ande_signing::keys::read_validator_key;
@@ -136,6 +136,7 @@ impl Settle {
              transaction queue would restart"
         );
         let last = ClusterConfig { members: voters(last.mode, &last.members).to_vec(), ..last };
+        let config = with_present_pace(config).await?;
         let latest = local_provider(&config)?.get_block_number().await;
         let latest = latest.wrap_err("the local node does not respond")?;
         check_genesis(&config).await?;
