@@ -13,7 +13,8 @@ pub(super) const ALERTS: &[Alert] = &[
         name: "AndeForkNotReady",
         severity: Ticket,
         expr: "min by (validator) (ande_fork_unready_timestamp_seconds > 0) - time() < 7 * 86400",
-        hold: "0s",
+        // Validators learn of a lock-in a few seconds apart.
+        hold: "15s",
         summary: "{{ $labels.validator }} is not ready for a hard fork that activates within a \
                   week",
         meaning: "The validator's version does not support the fork, or its genesis file has a \

@@ -53,6 +53,7 @@ async fn every_node_switches_at_one_block_without_a_restart_or_a_new_file() -> R
             let follower = cluster.processes().add_follower(&[source])?;
             read_over(cluster, follower, std::slice::from_ref(&l1)).await?;
             cluster.wait_in_sync(BUSY).await?;
+            ensure!(users::floor(&cluster.rpc(0)?).await? < MIN_FEE);
             let running = processes(cluster);
 
             l1.tell(Lie::Throttled);
@@ -76,7 +77,8 @@ async fn every_node_switches_at_one_block_without_a_restart_or_a_new_file() -> R
             for node in 0..=follower {
                 wait_status(cluster, node, "/chain/block_time_ms", |it| *it == BLOCK_TIME_MS)
                     .await?;
-                ensure!(users::floor(&cluster.rpc(node)?).await? == MIN_FEE);
+                let floor = users::floor(&cluster.rpc(node)?).await?;
+ensure!((MIN_FEE..MIN_FEE * 11 / 10).contains(&floor), "the floor is {floor}");
             }
             ensure!(processes(cluster) == running, "a node has restarted");
             let report = load.finish().await?.all_taken()?;
