@@ -18,6 +18,7 @@ FROM ${NODE} AS portal
 WORKDIR /src/web
 COPY web .
 COPY crates/base/contracts/abi /src/crates/base/contracts/abi
+COPY crates/base/contracts/src/error /src/crates/base/contracts/src/error
 RUN npm install --no-save && npm run build --workspace portal
 
 FROM ${RUST} AS from-source

@@ -26,6 +26,19 @@ for (const file of readdirSync(source).sort()) {
 }
 text += constant('errorsAbi', [...errors.values()])
 
+// The sentences of the `ande` command. `{0}` stands for an argument, and `{0:date}` for a time.
+const table = readFileSync(new URL('../src/error/sentences.rs', source), 'utf8')
+const sentences = {}
+for (const [, name, list, sentence] of table.matchAll(/^ +(\w+)\((.*)\) => "(.*)";$/gm)) {
+  const inputs = list.split(', ').map((input) => input.split(' '))
+  sentences[name] = sentence.replace(/\{(\w+)\}/g, (_, field) => {
+    const index = inputs.findIndex(([, input]) => input === field)
+    return inputs[index][3] === 'date' ? `{${index}:date}` : `{${index}}`
+  })
+}
+const used = [...errors.values()].map(({ name }) => [name, sentences[name]])
+text += constant('errorSentences', Object.fromEntries(used))
+
 // The pool factory's address follows from its code, and is equal on every L1.
 const { bytecode } = artifact('AndePoolFactory.json')
 text += constant(

@@ -22,7 +22,7 @@ const explain = (error: unknown) =>
     .request({ method: 'eth_chainId' })
     .then(() => expect.unreachable(), explainError)
 
-test('every custom error of the contracts is decoded, also with extreme values', async () => {
+test('every custom error of the contracts has a sentence, also with extreme values', async () => {
   const largest = ({ type }: AbiParameter) => {
     if (type.startsWith('uint')) return 2n ** BigInt(type.slice(4)) - 1n
     if (/^bytes\d/.test(type)) return stringToHex('key', { size: Number(type.slice(5)) })
@@ -34,8 +34,17 @@ test('every custom error of the contracts is decoded, also with extreme values',
     const data = encodeErrorResult({ abi, args: inputs.map(largest) } as never)
     const error = await explain({ code: 3, message: 'execution reverted', data })
     expect([error.kind, error.contractError?.errorName]).toEqual(['reverted', name])
-    expect(error.message).not.toMatch(/undefined|NaN/)
+    expect(error.message).not.toMatch(/undefined|NaN|[{}]/)
+    expect(error.message).not.toContain(name)
   }
+})
+
+test('an error without a text in the SDK gets the sentence of the `ande` command', async () => {
+  const data = encodeErrorResult({ abi: errorsAbi, errorName: 'ForcedOverdue', args: [24n, 60n] })
+  expect((await explain({ code: 3, message: 'execution reverted', data })).message).toBe(
+    'The contract rejects the call: forced transaction 24 is left out, but was due at ' +
+      '1970-01-01 00:01:00 UTC.',
+  )
 })
 
 test("a revert that a wallet nests in its own error names the contract's remedy", async () => {

@@ -9,7 +9,7 @@ import {
   type Hex,
 } from 'viem'
 import { limitedBridgeAbi } from './compat/abi.js'
-import { errorsAbi } from './generated/abis.js'
+import { errorSentences, errorsAbi } from './generated/abis.js'
 import { formatDate, printable } from './utils/text.js'
 
 /** The cause of an {@link AndeError}, for programs. */
@@ -181,6 +181,10 @@ function describe(error: ContractError): string {
       return `Registration needs permission. Ask the chain's owner to allow ${args[0]}.`
     case 'NotDelivered':
       return 'The recipient rejects the message, or it is already delivered or sent back. Read its status.'
+    case 'NotEscapable':
+      return args[0]
+        ? `An escape is possible from ${formatDate(args[0])}. Try again then.`
+        : 'No forced transaction is pending, so an escape is not possible.'
     case 'NotLaunched':
       return NOT_LAUNCHED
     case 'NotUnlocked':
@@ -218,6 +222,15 @@ function describe(error: ContractError): string {
     case 'WrongStatus':
       return `The status of validator ${args[0]} does not allow this. Read its status.`
     default:
-      return printable(`The contract reverted with ${errorName}(${args?.join(', ') ?? ''}).`, 400)
+      return fillIn(errorSentences[errorName], args ?? [])
   }
+}
+
+/** Inserts an error's arguments into the sentence that the `ande` command prints for it. */
+function fillIn(sentence: string, args: readonly unknown[]): string {
+  const text = sentence.replace(/\{(\d+)(:date)?\}/g, (_, index: string, isDate?: string) => {
+    const value = args[Number(index)]
+    return isDate ? formatDate(value as bigint) : printable(String(value), 80)
+  })
+  return `The contract rejects the call: ${text}.`
 }

@@ -29,6 +29,7 @@ const SOURCES = [
   'web/sdk',
   'web/tsconfig.json',
   'crates/base/contracts/abi',
+  'crates/base/contracts/src/error',
   'LICENSE-APACHE',
   'LICENSE-MIT',
 ]

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use ande_client::text::note;
+use ande_client::{send::describe_error, text::note};
 use ande_node::{LONG_VERSION, exit_codes, parse_arguments};
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use eyre::Result;
@@ -250,7 +250,7 @@ pub fn main() -> ExitCode {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.is::<BadNews>() => ExitCode::from(BAD_NEWS),
         Err(error) => {
-            note(&format!("{error:#}"));
+            note(&describe_error(&error));
             ExitCode::from(FAILED)
         }
     }

@@ -146,7 +146,7 @@ async fn a_safe_operates_a_pool_from_its_creation_to_its_redemption() {
     assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
 
     // The consensus contract receives these calls, for which the validator has no need.
-    for (command, reason) in [("unjail", "WrongStatus"), ("confirm-presence", "AlreadyLaunched")] {
+    for (command, reason) in [("unjail", "is active"), ("confirm-presence", "after a halt")] {
         let words = ["pool", command, pool, "--from", &from.to_string(), "--dry-run"];
         let (_, _, err) = ande(&chain.l1, &words);
         assert!(err.contains(reason), "{command}: {err}");

@@ -176,7 +176,7 @@ async fn a_safe_registers_a_validator_rotates_its_key_and_exits() {
     assert!(ande_signing::keys::guard_beside(Path::new(&new_key)).exists());
 
     let (ok, _, err) = write(&["claim"], &path("too early"));
-    assert!(ok && err.contains("call 1 would revert now: WrongStatus"), "{err}");
+    assert!(ok && err.contains("call 1 would revert now: validator "), "{err}");
     assert_eq!(execute(&["exit"]).await["status"], "exiting");
     assert_eq!(execute(&["claim"]).await["status"], "exited");
 }

@@ -5,12 +5,15 @@
 mod call;
 pub mod safe_batch;
 
+use std::error::Error;
+
 use alloy::{
     contract::Error as CallError,
     eips::BlockId,
     providers::{DynProvider, Provider as _, ProviderBuilder, SendableTx},
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
+    transports::TransportError,
 };
 use ande_contracts::Reverted;
 use ande_l1::{L1Block, spare_gas};
@@ -68,10 +71,52 @@ pub async fn send(
 
 /// Decodes the revert reason of a failed call.
 pub fn refused(error: CallError) -> Report {
-    match error.as_revert_data() {
-        Some(data) => {
-            Report::msg(format!("the contract rejects the call: {}", Reverted::decode(data)))
+    rejection(&error).map_or_else(|| Report::new(error), Report::msg)
+}
+
+/// Formats an error with its causes. A cause that holds revert data becomes the contract's sentence.
+pub fn describe_error(error: &Report) -> String {
+    let mut parts = Vec::new();
+    for cause in error.chain() {
+        if let Some(rejection) = rejection(cause) {
+            parts.push(rejection);
+            break;
         }
-        None => Report::new(error),
+        parts.push(cause.to_string());
+    }
+    parts.join(": ")
+}
+
+fn rejection(error: &(dyn Error + 'static)) -> Option<String> {
+    let data = match error.downcast_ref::<CallError>() {
+        Some(error) => error.as_revert_data(),
+        None => error.downcast_ref::<TransportError>()?.as_error_resp()?.as_revert_data(),
+    };
+    Some(format!("the contract rejects the call: {}", Reverted::decode(data?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy::{hex, sol_types::SolError as _};
+    use ande_contracts::AndeConsensus::UnknownValidator;
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn revert_data_in_any_cause_becomes_a_sentence() {
+        let reverted = || {
+            let data = hex::encode_prefixed(UnknownValidator { id: 7 }.abi_encode());
+            let error = json!({ "code": 3, "message": "execution reverted", "data": data });
+            TransportError::ErrorResp(serde_json::from_str(&error.to_string()).unwrap())
+        };
+        for error in [Report::new(reverted()), Report::new(CallError::from(reverted()))] {
+            assert_eq!(
+                describe_error(&error.wrap_err("cannot read")),
+                "cannot read: the contract rejects the call: there is no validator 7"
+            );
+        }
+        let other = Report::msg("inner").wrap_err("outer");
+        assert_eq!(describe_error(&other), format!("{other:#}"));
     }
 }

@@ -127,7 +127,7 @@ async fn punished_soon_once_and_kept(cluster: &TestCluster, id: u32) -> Result<(
     let tombstoned = matches!(reverted.error.as_deref(), Some(ContractError::AlreadyTombstoned(_)));
     ensure!(tombstoned, "the same proof again: {reverted}");
 
-    for (command, reason) in [("exit", "WrongStatus"), ("claim", "the stake is locked")] {
+    for (command, reason) in [("exit", "is tombstoned"), ("claim", "the stake is locked")] {
         let refused = cluster.as_owner(OFFENDER, command).await.err();
         let text = refused.wrap_err_with(|| format!("{command} is possible"))?.to_string();
         ensure!(text.contains(reason), "{command}: {text}");
