@@ -11,15 +11,20 @@ use alloy_primitives::Address;
 use ande_consensus_api::SignError;
 use ande_primitives::{Domain, NodeKey, Signature};
 use async_trait::async_trait;
-use tokio::{sync::Mutex, time::timeout};
+use tokio::{
+    sync::Mutex,
+    time::{Instant, sleep, timeout},
+};
 
 use crate::remote_signer::{
     Call, Channel, Endpoint, Identity, LinkError, Listener, Request, Response, SignerConfig,
     Statement, StatementSigner, Status,
 };
 
-/// Timeout for a signer to dial.
+/// Timeout for a signer to dial, or to start listening.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(5);
+/// Delay before a port that nothing listens on is dialled again.
+const REDIAL_DELAY: Duration = Duration::from_millis(100);
 /// Timeout for a response. An import into a keystore derives a key from the password first.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -77,7 +82,24 @@ impl Session {
         }
     }
 
+    /// A service manager reports a signer or a node as started before its port is open, so a
+    /// refused connection is tried again.
     async fn connect(&self) -> Result<Channel, LinkError> {
+        let deadline = Instant::now() + DIAL_TIMEOUT;
+        loop {
+            match self.connect_once().await {
+                Err(LinkError::Io(error))
+                    if error.kind() == ErrorKind::ConnectionRefused
+                        && Instant::now() < deadline =>
+                {
+                    sleep(REDIAL_DELAY).await;
+                }
+                outcome => return outcome,
+            }
+        }
+    }
+
+    async fn connect_once(&self) -> Result<Channel, LinkError> {
         let address = match &self.config.endpoint {
             Endpoint::Dial(address) => return self.identity.dial(address).await,
             Endpoint::Listen(address) => *address,
@@ -125,5 +147,30 @@ impl StatementSigner for Session {
     async fn sign(&self, domain: &Domain, statement: Statement) -> Result<Signature, SignError> {
         let digest = statement.digest(domain);
         self.call(domain, Call::Statement(statement)).await?.signature(digest, self.validator())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpSocket;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_session_waits_for_a_signer_that_does_not_listen_yet() {
+        // A bound socket keeps the port, and refuses connections until it listens.
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();
+        let key = NodeKey::from_seed(&[1; 32]);
+        let endpoint = Endpoint::Dial(socket.local_addr().unwrap().to_string());
+        let config = SignerConfig { validator: Address::ZERO, id: key.id(), endpoint };
+        let session = Session::new(config, &key).unwrap();
+        let mut connecting = std::pin::pin!(session.connect());
+        assert!(timeout(3 * REDIAL_DELAY, &mut connecting).await.is_err(), "the session gave up");
+        let listener = socket.listen(1).unwrap();
+        tokio::select! {
+            accepted = listener.accept() => drop(accepted.unwrap()),
+            outcome = connecting => panic!("the session did not dial again: {outcome:?}"),
+        }
     }
 }
