@@ -296,7 +296,7 @@ pub(super) const ALERTS: &[Alert] = &[
             "Check that the firewall allows the port of `p2p.listen` in both directions.",
             "Check that the other nodes can reach the address in `p2p.advertise`.",
             "Check that the validator's registered endpoint leads to this node: `cast call \
-             $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1`.",
+             $CONSENSUS 'getValidators(uint32,uint32)((uint32,address,address,bytes32,string,uint256,uint256,uint8,uint64,uint64,uint64,uint256)[])' 1 100 --rpc-url $L1`.",
         ],
         hides: &["AndeNodeStuck"],
         cases: &[Case {

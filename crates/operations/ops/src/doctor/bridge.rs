@@ -191,7 +191,8 @@ fn quorum(problems: Vec<Option<String>>, threshold: usize, findings: &mut Findin
             "{responding} of {members} attesters respond and {threshold} must sign, so {effect}: {}",
             problems.join("; ")
         ),
-        "ask their operators to repair these attesters, or to correct the URL with setEndpoint",
+        "ask their operators to repair these attesters, or to correct the URL with `ande attester \
+         rotate --url`",
     );
 }
 

@@ -70,7 +70,7 @@ pub(super) const VALIDATOR_JAILED: Alert = Alert {
               equivocated. A monitored node that has left the set still follows the chain but \
               does not vote.",
     look: &[
-        "cast call $CONSENSUS 'getValidators(uint32,uint32)' 1 100 --rpc-url $L1",
+        "cast call $CONSENSUS 'getValidators(uint32,uint32)((uint32,address,address,bytes32,string,uint256,uint256,uint8,uint64,uint64,uint64,uint256)[])' 1 100 --rpc-url $L1",
         "promtool query instant $PROM 'ande_l1_validators'",
         "cast call $CONSENSUS 'isActiveSigner(address)(bool)' $SIGNER --rpc-url $L1",
         "curl -s $OPS/status | jq .node.signer",

@@ -15,7 +15,7 @@ use super::{STAKE, can_run, contracts, path, read, run};
 use crate::forks::now;
 
 /// Documents whose commands run here.
-const RUN: [&str; 7] = [
+const RUN: [&str; 8] = [
     "README.md",
     "docs/tutorials/devnet.md",
     "docs/chain-owners/high-availability.md",
@@ -23,6 +23,7 @@ const RUN: [&str; 7] = [
     "docs/chain-owners/hard-forks.md",
     "docs/chain-owners/deploy-contracts.md",
     "docs/chain-owners/sponsor.md",
+    "docs/reference/contract-calls.md",
 ];
 /// Documents whose commands other tests run, or that are written by `cargo xtask gen`.
 const ELSEWHERE: &[&str] = &[
