@@ -34,10 +34,11 @@
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
 //! | `views`, `schema` | ANDE's own response types, such as status, readiness and certificates |
 //! | `context`, `fee_cache`, `filter_table` | the state shared by all methods |
-//! | `services`, `attestation`, `finances`, `namespaces`, `draining` | inputs from the node |
+//! | `services`, `attestation`, `bridge_progress`, `finances`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
 
 mod attestation;
+mod bridge_progress;
 mod chain;
 mod context;
 pub mod delay;
@@ -58,6 +59,7 @@ mod views;
 
 pub use ande_net::http_server::IpNet;
 pub use attestation::{AttestationSource, Unattested};
+pub use bridge_progress::{BridgeProgress, Unrecorded};
 pub use draining::Draining;
 use error::RpcError;
 pub use error_codes::{ERROR_CODES, ErrorCode};
@@ -72,6 +74,7 @@ pub use server::{
 };
 pub use services::{NodeInfo, PeerBook, RpcLimits, RpcServices};
 pub use views::{
-    AnnouncedPrice, Check, FeeFund, FeePricing, Fees, LastReport, Problem, ScheduledChange,
-    Severity, ValidatorFees,
+    AnnouncedPrice, AttesterState, AttesterStatus, BridgeStatus, Check, Delay, FeeFund, FeePricing,
+    FeeStatus, Fees, LastReport, Problem, ProposalStatus, RecordStatus, ScheduledChange, Severity,
+    ValidatorFees,
 };

@@ -15,7 +15,8 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    AttestationSource, Draining, Finances, OpsAccess, RpcApis, delay::Collector, index::Index,
+    AttestationSource, BridgeProgress, Draining, Finances, OpsAccess, RpcApis, delay::Collector,
+    index::Index,
 };
 
 /// What other nodes last said of themselves.
@@ -213,6 +214,8 @@ pub struct RpcServices {
     pub forks: watch::Receiver<ForkOutlook>,
     /// The node's posting account and its measurements of spending.
     pub finances: watch::Receiver<Finances>,
+    /// What the bridge's services have observed.
+    pub bridge: watch::Receiver<BridgeProgress>,
     /// State, receipts and execution; none with an executor that has no state. Methods that need
     /// it are then unknown.
     pub evm: Option<EvmReader>,

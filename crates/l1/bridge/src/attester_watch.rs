@@ -1,10 +1,11 @@
 //! Lets a validator monitor the attester committee, so that a missing or disagreeing member raises
 //! an alert before withdrawals depend on it.
 
-use std::{collections::HashMap, time::Duration};
+use std::{mem, time::Duration};
 
 use alloy_primitives::Address;
 use ande_l1::{L1View, RootRecord};
+use ande_rpc::{AttesterState, BridgeProgress};
 use ande_store::Store;
 use ande_util::telemetry::{AttesterLabels, Metrics};
 use futures::StreamExt as _;
@@ -12,13 +13,17 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tracing::{info, warn};
 
-use crate::attester_client::{AttesterClient, NoSignature};
+use crate::{
+    attester_client::{AttesterClient, NoSignature},
+    parts::BridgeParts,
+};
 
 /// Bounds of the time between two rounds of requests, which is a quarter of the withdrawal delay.
 const MIN_INTERVAL: Duration = Duration::from_secs(5);
 const MAX_INTERVAL: Duration = Duration::from_secs(60);
 
-/// Requests the newest settled batch from every attester, and publishes the results as metrics.
+/// Requests the newest settled batch from every attester, and publishes the results as metrics and
+/// in the status.
 #[derive(Debug)]
 pub struct AttesterWatch {
     l1_chain_id: u64,
@@ -26,24 +31,28 @@ pub struct AttesterWatch {
     l1: watch::Receiver<L1View>,
     metrics: Metrics,
     client: Option<AttesterClient>,
-    /// Why each member's last signature was missing, if it was.
-    members: HashMap<Address, Option<NoSignature>>,
+    progress: watch::Sender<BridgeProgress>,
 }
 
 fn labels(attester: Address) -> AttesterLabels {
     AttesterLabels { attester: attester.to_string() }
 }
 
+fn outcome(missing: Option<NoSignature>) -> (AttesterState, Option<String>) {
+    match missing {
+        None => (AttesterState::Signs, None),
+        Some(NoSignature::Late) => (AttesterState::Behind, None),
+        Some(NoSignature::Failed(cause)) => (AttesterState::Unreachable, Some(cause)),
+        Some(NoSignature::Disagrees(cause)) => (AttesterState::Disagrees, Some(cause)),
+    }
+}
+
 impl AttesterWatch {
     /// Creates the watcher, which sends no request until it runs.
     #[must_use]
-    pub fn new(
-        l1_chain_id: u64,
-        store: Store,
-        l1: watch::Receiver<L1View>,
-        metrics: Metrics,
-    ) -> Self {
-        Self { l1_chain_id, store, l1, metrics, client: None, members: HashMap::new() }
+    pub fn new(l1_chain_id: u64, parts: BridgeParts) -> Self {
+        let BridgeParts { store, l1, metrics, progress, .. } = parts;
+        Self { l1_chain_id, store, l1, metrics, client: None, progress }
     }
 
     /// Runs until `stop`.
@@ -73,7 +82,9 @@ impl AttesterWatch {
         if known.is_some_and(|(client, (verifier, committee))| client.is_for(verifier, committee)) {
             return;
         }
-        for (attester, _) in self.members.drain() {
+        let mut former = Default::default();
+        self.progress.send_modify(|progress| mem::swap(&mut former, &mut progress.attesters));
+        for (attester, _) in former {
             self.metrics.bridge_attester_up.remove(&labels(attester));
             self.metrics.bridge_attester_disagrees.remove(&labels(attester));
         }
@@ -85,7 +96,7 @@ impl AttesterWatch {
         });
     }
 
-    async fn survey(&mut self, batch: &RootRecord) {
+    async fn survey(&self, batch: &RootRecord) {
         let Some(client) = &self.client else { return };
         let mut responses = client.request_all(batch);
         while let Some((attester, response)) = responses.next().await {
@@ -93,7 +104,9 @@ impl AttesterWatch {
             let disagrees = matches!(missing, Some(NoSignature::Disagrees(_)));
             self.metrics.bridge_attester_up.set(&labels(attester), missing.is_none().into());
             self.metrics.bridge_attester_disagrees.set(&labels(attester), disagrees.into());
-            if self.members.insert(attester, missing.clone()).flatten() != missing {
+            let (outcome, mut before) = (outcome(missing.clone()), None);
+            self.progress.send_modify(|it| before = it.attesters.insert(attester, outcome.clone()));
+            if before.unwrap_or((AttesterState::Signs, None)) != outcome {
                 let batch = batch.batch_index;
                 match missing {
                     Some(reason) => warn!(%attester, batch, %reason, "an attester does not sign"),

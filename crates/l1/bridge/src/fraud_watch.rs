@@ -14,6 +14,7 @@ use alloy_primitives::{Address, B256};
 use ande_contracts::AndeGate;
 use ande_l1::{BridgeView, OpenProposal};
 use ande_primitives::Height;
+use ande_rpc::Unrecorded;
 use ande_store::ForcedStart;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;
@@ -46,9 +47,8 @@ pub struct FraudWatch {
     has_forged_deposit: bool,
     /// Heights and roots of the records that were compared.
     compared: HashSet<(u64, B256)>,
-    /// The last recorded root, and the time since which messages have been waiting for the next
-    /// record.
-    waiting: Option<(B256, Instant)>,
+    /// The last recorded root, and the messages that wait for the next record.
+    waiting: Option<(B256, Unrecorded)>,
 }
 
 fn forged_deposits(honest: u64, forged: u64) -> String {
@@ -145,8 +145,11 @@ impl FraudWatch {
 
         let is_recorded = self.node.call_gate(head, AndeGate::rootCall {}).await?? == view.root();
         let waiting = self.waiting.filter(|(root, _)| *root == view.root());
-        self.waiting = (!is_recorded).then(|| waiting.unwrap_or((view.root(), Instant::now())));
-        let age = self.waiting.map_or(0.0, |(_, since)| since.elapsed().as_secs_f64());
+        let first_seen = (view.root(), Unrecorded { since: Instant::now(), height: head });
+        self.waiting = (!is_recorded).then(|| waiting.unwrap_or(first_seen));
+        let unrecorded = self.waiting.map(|(_, unrecorded)| unrecorded);
+        self.node.progress.send_modify(|progress| progress.unrecorded = unrecorded);
+        let age = unrecorded.map_or(0.0, |it| it.since.elapsed().as_secs_f64());
         self.node.metrics.bridge_unrecorded_age.set(age);
         self.node
             .metrics

@@ -6,6 +6,7 @@ use ande_contracts::AndeGate;
 use ande_execution::{CallError, EvmReader, Payload};
 use ande_l1::L1View;
 use ande_primitives::{Era, Height};
+use ande_rpc::BridgeProgress;
 use ande_store::Store;
 use ande_util::telemetry::Metrics;
 use tokio::{sync::watch, task::JoinError};
@@ -25,6 +26,8 @@ pub struct BridgeParts {
     pub l1: watch::Receiver<L1View>,
     /// Receives the findings.
     pub alarm: FraudAlarm,
+    /// Receives the facts for the node's status.
+    pub progress: watch::Sender<BridgeProgress>,
     /// The node's metrics.
     pub metrics: Metrics,
 }

@@ -8,7 +8,9 @@ use ande_l1::{
     BridgeView, CallOutcome, L1Client, L1View, MaintenanceError, MaintenanceSender, RootRecord,
     TakeoverTimer, newest_settled_batch,
 };
+use ande_rpc::BridgeProgress;
 use futures::FutureExt as _;
+use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 use tracing::{debug, info, warn};
 
@@ -34,6 +36,7 @@ pub struct RootRecorder {
     retry_at: Option<Instant>,
     /// L1 time before which this node sends no further record, even if the last one was struck.
     quiet_until: u64,
+    progress: watch::Sender<BridgeProgress>,
 }
 
 /// The kind of change since the newest record.
@@ -68,6 +71,12 @@ impl Change {
 }
 
 impl RootRecorder {
+    /// Creates a recorder that tells `progress` why the contract rejects a record.
+    #[must_use]
+    pub fn new(progress: watch::Sender<BridgeProgress>) -> Self {
+        Self { progress, ..Self::default() }
+    }
+
     /// Advances the next record. Returns whether it tried to send one.
     ///
     /// # Errors
@@ -195,16 +204,19 @@ impl RootRecorder {
             let purpose = format!("record:{attempt}");
             sent = sender.send_to(bridge.address, &purpose, record.record).await?;
         }
-        match sent {
+        let rejection = match sent {
             CallOutcome::Succeeded => {
                 info!(batch, "withdrawal root recorded");
                 self.quiet_until = view.latest_time + bridge.record_interval().max(1);
+                None
             }
             // Another validator was faster, or the verifier has no evidence yet.
             CallOutcome::Rejected(reverted) => {
-                debug!(batch, %reverted, "withdrawal root not recorded")
+                debug!(batch, %reverted, "withdrawal root not recorded");
+                Some((batch, reverted.to_string()))
             }
-        }
+        };
+        self.progress.send_modify(|progress| progress.rejection = rejection);
         self.retry_later(bridge);
         Ok(true)
     }

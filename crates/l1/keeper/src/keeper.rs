@@ -5,6 +5,7 @@ use std::{fmt, sync::Arc, time::Duration};
 use ande_bridge::{DebtRelease, RootRecorder};
 use ande_consensus_api::ConsensusSigner;
 use ande_l1::{L1View, MaintenanceError, MaintenanceSender, RetryPause};
+use ande_rpc::BridgeProgress;
 use ande_util::telemetry::Metrics;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -84,6 +85,13 @@ impl Keeper {
         metrics: Metrics,
     ) -> Self {
         Self { sender, signer, view, metrics, duties: Duties::default() }
+    }
+
+    /// Has the keeper report rejected records of the bridge to the node's status.
+    #[must_use]
+    pub fn reporting_to(mut self, progress: watch::Sender<BridgeProgress>) -> Self {
+        self.duties.roots = RootRecorder::new(progress);
+        self
     }
 
     /// Runs until `stop`, and sleeps for `tick` whenever no duty is due.

@@ -122,6 +122,7 @@ pub(super) async fn start(
             takeover: config.batcher.takeover,
         };
         Keeper::new(sender, node.signer(), node.l1.clone(), node.metrics.clone())
+            .reporting_to(node.bridge.clone())
     });
     let blobs = BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?;
     let posted =

@@ -41,6 +41,7 @@ pub(super) async fn start(
         evm,
         l1: l1.clone(),
         alarm: alarm.clone(),
+        progress: node.bridge.clone(),
         metrics: metrics.clone(),
     };
     let Some(watch) = FraudWatch::new(parts.clone(), store.forced_start().await?) else {
@@ -51,8 +52,7 @@ pub(super) async fn start(
         services.spawn_steady("bridge watch", watch.run(stop.clone()));
     }
     if is_voter {
-        let watch =
-            AttesterWatch::new(config.l1.chain_id, store.clone(), l1.clone(), metrics.clone());
+        let watch = AttesterWatch::new(config.l1.chain_id, parts.clone());
         services.spawn_steady("attester watch", watch.run(stop.clone()));
     }
     let Some(key) = node.keys.attester.clone() else { return Ok((Some(alarm), None)) };

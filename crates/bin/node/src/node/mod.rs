@@ -302,6 +302,7 @@ struct Node {
     shares: mpsc::Sender<(NodeId, Bytes)>,
     metrics: Metrics,
     finances: watch::Sender<Finances>,
+    bridge: watch::Sender<ande_rpc::BridgeProgress>,
     /// Asks the consensus engine to hand over the lead.
     transfer: Transfer,
     /// Stops the consensus engine alone.
@@ -344,6 +345,7 @@ impl Node {
             shares,
             metrics: Metrics::new(),
             finances: watch::Sender::new(Finances { fee_recipient, ..Finances::default() }),
+            bridge: watch::Sender::default(),
             transfer: Transfer::default(),
             freeze: stop.child_token(),
             stop,

@@ -43,6 +43,7 @@ pub(super) fn start(
         peers: node.directory.book(),
         forks: chain.outlook.subscribe(),
         finances: node.finances.subscribe(),
+        bridge: node.bridge.subscribe(),
         evm: chain.execution.reader(),
         index: index::start(node, chain, services),
         client: chain.execution.client(),

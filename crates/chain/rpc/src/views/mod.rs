@@ -2,9 +2,12 @@
 
 mod batch;
 mod bridge;
+mod bridge_status;
 mod certificate;
 mod committee;
+mod delay;
 mod duties;
+mod fee_status;
 mod fees;
 mod forced;
 mod millis;
@@ -27,4 +30,9 @@ pub(crate) use self::{
     readiness::Readiness,
     recent_blocks::RecentBlocks,
     status::status,
+};
+pub use self::{
+    bridge_status::{AttesterState, AttesterStatus, BridgeStatus, ProposalStatus, RecordStatus},
+    delay::Delay,
+    fee_status::FeeStatus,
 };

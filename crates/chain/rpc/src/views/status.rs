@@ -12,7 +12,10 @@ use ande_store::{BatchState, BatchSummary};
 use ande_util::clock::now_ms;
 use serde_json::{Value, json};
 
-use super::{Check, Readiness, millis::millis, state_name, turn::Turn};
+use super::{
+    BridgeStatus, Check, FeeStatus, Readiness, bridge_status::BridgeFacts, millis::millis,
+    state_name, turn::Turn,
+};
 use crate::context::{Audience, Context};
 
 /// Recent batches that are counted by state.
@@ -136,6 +139,8 @@ pub(crate) async fn status(context: &Context, audience: Audience) -> Value {
         "l1": l1(context),
     });
     status["exitBlock"] = json!(exit_block(context));
+    status["bridge"] = json!(bridge(context, &readiness, audience));
+    status["fees"] = json!(FeeStatus::read(context).await);
     if audience == Audience::Operator {
         add_private(context, &view, &mut status);
     }
@@ -161,6 +166,24 @@ fn add_private(context: &Context, view: &View, status: &mut Value) {
         status["l1"]["error"] = json!(l1.error);
         status["l1"]["endpoints"] = json!(l1.endpoints);
     }
+}
+
+/// The bridge; null without one, and until L1 has been read.
+fn bridge(context: &Context, readiness: &Readiness, audience: Audience) -> Option<BridgeStatus> {
+    let finalized = context.heads().finalized.0;
+    let progress = context.services.bridge.borrow().clone();
+    let batch = readiness.problems.iter().find(|problem| problem.check == Check::Batch);
+    let l1 = context.services.l1.borrow();
+    let facts = BridgeFacts {
+        bridge: l1.bridge.as_ref()?,
+        progress: &progress,
+        now: l1.latest_time,
+        reads_l1: !readiness.has(Check::L1),
+        finalized,
+        batch_problem: batch.map(|problem| problem.what.as_str()),
+        audience,
+    };
+    Some(facts.status())
 }
 
 fn exit_block(context: &Context) -> Option<u64> {

@@ -13,7 +13,7 @@ use ande_primitives::{
     Height, Skip,
     fees::{AndeFees, FUND, Refund, Report},
 };
-use ande_rpc::{Fees, Finances, Poster, RpcLimits};
+use ande_rpc::{FeeStatus, Fees, Finances, Poster, RpcLimits};
 use ande_util::{clock::now_ms, telemetry::sample};
 use serde_json::{Value, json};
 
@@ -67,6 +67,19 @@ async fn fees(node: &Node) -> Fees {
     let schema = json!({ "$ref": "#/components/schemas/Fees" });
     schema::check(&ande_rpc::openrpc(), &schema, &fees).unwrap();
     serde_json::from_value(fees).unwrap()
+}
+
+/// Waits for the section, which the status omits while the state database is slow.
+async fn fee_status(node: &Node) -> FeeStatus {
+    let read = async {
+        loop {
+            let fees = node.call("ande_status", json!([])).await.unwrap()["fees"].take();
+            if let Some(fees) = serde_json::from_value(fees).unwrap() {
+                return fees;
+            }
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), read).await.unwrap()
 }
 
 async fn metric(node: &Node, name: &str) -> f64 {
@@ -160,6 +173,8 @@ async fn an_entry_lifts_the_suggestion_within_its_notice() {
     assert!(fees.fund_missing && fees.pricing.is_none() && fees.fund.is_none());
     assert_eq!(fees.scheduled[0].min_fee, Some(U256::from(10 * GWEI)));
     assert_eq!(metric(&node, "ande_fees_fund_missing").await, 1.0);
+    let status = fee_status(&node).await;
+    assert!(status.floor.is_none() && status.delays[0].what.contains("not deployed"));
 }
 
 #[tokio::test]
@@ -187,6 +202,10 @@ async fn a_report_shows_in_the_suggestion_without_a_cap_and_in_the_accounts() {
     assert_eq!((own.earned, own.owed), (Some(fund.refunds - fund.debt), Some(fund.debt)));
     assert!(own.tips > Some(U256::ZERO) && own.earned > Some(U256::ZERO));
     assert_eq!((validators[1].refunds, validators[1].tips), (Some(U256::ZERO), None));
+
+    let status = fee_status(&node).await;
+    assert_eq!((status.floor, status.fund_available), (Some(pricing.floor), Some(fund.available)));
+    assert!(status.delays[0].what.contains("refunds wait"), "{status:?}");
 
     node.l1.send_modify(|l1| l1.final_block = 95);
     assert_eq!(metric(&node, "ande_fees_report_due").await, 1.0);

@@ -354,6 +354,7 @@ pub(crate) struct Node {
     pub(crate) peers: watch::Sender<BTreeMap<NodeId, Hello>>,
     pub(crate) forks: watch::Sender<ande_primitives::forks::ForkOutlook>,
     pub(crate) finances: watch::Sender<ande_rpc::Finances>,
+    pub(crate) bridge: watch::Sender<ande_rpc::BridgeProgress>,
     /// The Unix time of the next block, less its height.
     pub(crate) time: u64,
     /// The fee report of the next block.
@@ -459,13 +460,14 @@ impl Node {
         let (draining, stop) = (Draining::default(), CancellationToken::new());
         let transfer = Transfer::default();
         let (forks, finances) = (watch::Sender::default(), watch::Sender::default());
-        let index = Index::default();
+        let (index, bridge) = (Index::default(), watch::Sender::default());
         let services = RpcServices {
             attester: None,
             acceptances: crate::acceptances::collector(),
             access: ande_rpc::OpsAccess::new(Some(ADMIN_TOKEN), false),
             forks: forks.subscribe(),
             finances: finances.subscribe(),
+            bridge: bridge.subscribe(),
             info: NodeInfo {
                 former_contract: None,
                 name: "node-1".into(),
@@ -534,6 +536,7 @@ impl Node {
             peers,
             forks,
             finances,
+            bridge,
             time: 1_000,
             report: None,
             metrics,

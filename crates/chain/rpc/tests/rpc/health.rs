@@ -187,7 +187,13 @@ async fn public_listeners_name_no_provider_address_or_posting_account() {
             (None, secret(), secret(), secret());
         let (url, standing) = ("https://secret".into(), ande_l1::Standing::Agrees);
         l1.endpoints = vec![ande_l1::EndpointStatus { url, standing, size_limit: None }];
+        let (keys, endpoints) = (vec![key(9).address()], vec!["https://attester".into()]);
+        let committee = Some(ande_l1::AttesterCommittee { keys, endpoints, threshold: 1 });
+        let guard = Some(BridgeGuard { committee, ..BridgeGuard::default() });
+        l1.bridge = Some(BridgeView { guard, error: secret(), ..BridgeView::default() });
     });
+    let failure = (ande_rpc::AttesterState::Unreachable, Some("secret proxy".into()));
+    node.bridge.send_modify(|bridge| drop(bridge.attesters.insert(key(9).address(), failure)));
     let (p2p_address, version) = ("secret:30303".into(), "secret".into());
     let greeting = ande_net::peer::Hello { p2p_address, version, ..hello(2, "node-2", 0) };
     node.peers.send_modify(|book| drop(book.insert(node_key(2).id(), greeting)));
@@ -205,7 +211,9 @@ async fn public_listeners_name_no_provider_address_or_posting_account() {
         }
         assert!(!public.contains("secret") && !public.contains("\"balance\""), "{public}");
         assert!(public.contains("cannot read L1") && public.contains("blockNumber"), "{public}");
+        assert!(public.contains("1 of 1 attesters do not sign"), "{public}");
         let private = node.call_ops("ande_status", json!([])).await.unwrap().to_string();
+        assert!(private.contains("secret proxy") && private.contains("the bridge: secret"));
         for fact in ["https://secret", "secret:30303", "cannot read L1: secret", "\"balance\""] {
             assert!(private.contains(fact), "{fact} in {private}");
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use alloy::primitives::{Address, B256};
 use ande_l1::LaunchProgress;
 use ande_primitives::{NodeId, QuorumFraction, forks::ForkOutlook};
-use ande_rpc::{Check, Poster, Problem};
+use ande_rpc::{BridgeStatus, Check, FeeStatus, Poster, Problem};
 use serde::Deserialize;
 
 /// A node's response to `ande_status` or `/status`. A public listener leaves out the peers, the
@@ -38,6 +38,8 @@ pub struct NodeStatus {
     pub forced: Option<Forced>,
     /// None where the chain is not settled.
     pub l1: Option<Settlement>,
+    pub bridge: Option<BridgeStatus>,
+    pub fees: Option<FeeStatus>,
     pub remote_signer: Option<RemoteSigner>,
 }
 

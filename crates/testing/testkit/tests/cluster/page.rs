@@ -6,6 +6,8 @@ use ande_client::wait::wait_until;
 use ande_testkit::{Browser, Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 
+use crate::watch::ande;
+
 /// Limit of what a busy machine does late.
 const BUSY: Duration = Duration::from_secs(120);
 
@@ -19,7 +21,7 @@ fn picture(name: &str) -> PathBuf {
 #[tokio::test]
 async fn the_status_page_shows_what_happens() -> Result<()> {
     // Windows that are long enough to be seen.
-    let plan = Plan { rotation: 20, ..Plan::default() };
+    let plan = Plan { rotation: 20, bridge: true, ..Plan::default() };
     TestCluster::start(plan)
         .await?
         .observed(async |cluster| {
@@ -37,7 +39,20 @@ async fn the_status_page_shows_what_happens() -> Result<()> {
             let signers = "document.querySelector('#blocks tr td:last-child').textContent";
             let shown = browser.value(signers).await?;
             ensure!(shown.as_str().is_some_and(|text| text.contains("node-")), "{shown}");
+            let attested = "node('bridge-state').textContent.startsWith('open') \
+                            && node('threshold').textContent.endsWith('1 sign') \
+                            && node('fee-state').textContent === 'off'";
+            browser.wait("the bridge, its attester and the fees are shown", attested, BUSY).await?;
             browser.screenshot(&picture("idle")).await?;
+            wait_until("`ande status` shows the same", BUSY, async || {
+                let (_, screen) = ande(cluster, &["status"], &[0]).await?;
+                let parts = ["no scheduled changes", "fees off", "bridge open", "; 1 sign"];
+                Ok(parts.iter().all(|part| screen.contains(part)).then_some(()))
+            })
+            .await?;
+            let (_, text) = ande(cluster, &["status", "--json"], &[0]).await?;
+            let status: serde_json::Value = serde_json::from_str(&text)?;
+            ensure!(status["bridge"]["threshold"] == 1 && status["upgrades"].is_array(), "{text}");
 
             // Load makes blocks, and the countdown runs to the next proposer.
             let before = browser.value("node('proposer').textContent").await?;
@@ -110,8 +125,12 @@ const HOSTILE: &str = "(() => {
     show({ time_ms: 1, mode: evil, service: { version: evil }, node: { name: evil }, ready: true,
         problems: [{ what: evil, remedy: evil, severity: evil }],
         chain: { latest: evil, l2_chain_id: evil }, consensus: any, l1: any,
-        validators: [any], blocks: [any], batches: [any] });
+        validators: [any], blocks: [any], batches: [any],
+        forks: { upgrades: [{ fork: evil, time: 1e19, changes: [evil, 'minFee = 2'], not_ready: [evil] }] },
+        fees: { floor: evil, delays: [{ what: evil, remedy: evil }] },
+        bridge: { state: evil, attesters: [any], last_record: any, proposal: any } });
     return document.querySelectorAll('#validators tr').length === 1
+        && node('upgrades').textContent.includes('minFee = 2')
         && document.images.length === 0 && document.scripts.length === 1
         && document.body.textContent.includes('<img src=x onerror=');
 })()";

@@ -8,7 +8,7 @@ use clap::Args;
 use eyre::{Result, ensure};
 
 use self::fund::FundCommand;
-pub(super) use self::screen::validator_lines;
+pub(super) use self::screen::{ether, gwei, validator_lines};
 use crate::{deployment::ChainArgs, nodes::NodeArgs, output::Output};
 
 #[derive(Debug, Args)]

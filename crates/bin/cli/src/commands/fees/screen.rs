@@ -149,11 +149,11 @@ fn runway(daily_loss: Option<U256>, days: Option<f64>) -> String {
     }
 }
 
-fn ether(wei: U256) -> String {
+pub(crate) fn ether(wei: U256) -> String {
     format_tokens(significant(wei))
 }
 
-fn gwei(wei: U256) -> String {
+pub(crate) fn gwei(wei: U256) -> String {
     format_units(significant(wei), 9)
 }
 

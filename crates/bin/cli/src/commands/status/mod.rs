@@ -1,6 +1,7 @@
 //! `ande status`: the chain and its nodes on one screen.
 
 mod screen;
+mod sections;
 
 use std::{io::IsTerminal as _, time::Duration};
 
@@ -10,7 +11,10 @@ use eyre::Result;
 use humantime::parse_duration;
 use serde_json::{Value, json};
 
-use self::screen::screen;
+use self::{
+    screen::{best_of, screen},
+    sections::{bridge_of, fees_of},
+};
 use crate::{
     deployment::ChainArgs,
     nodes::{NodeArgs, examine},
@@ -24,7 +28,9 @@ const CLEAR: &str = "\x1b[H\x1b[2J";
 
 #[derive(Debug, Args)]
 #[command(
-    after_help = "With --json, the output contains each node's status document unchanged; with \
+    after_help = "Shows blocks, validators, scheduled changes, batches, fees, the bridge's records \
+    and its attesters. A line that begins with LATE says why the bridge or the fees are late. With \
+    --json, the output has `bridge`, `fees`, `upgrades`, and each node's status document unchanged; with \
     --json and --watch, each refresh is one line. For an exit code that tells whether the chain \
     has stalled, use `ande why-stalled`.\n\n\
     Examples:\n  \
@@ -67,7 +73,13 @@ impl StatusArgs {
                 (Ok(_), None) => json!({ "node": asked.shown_url() }),
             })
             .collect();
-        let answer = json!({ "verdict": diagnosis, "nodes": documents });
+        let answer = json!({
+            "verdict": diagnosis,
+            "bridge": bridge_of(nodes),
+            "fees": fees_of(nodes),
+            "upgrades": best_of(nodes).map(|best| &best.forks.upgrades),
+            "nodes": documents,
+        });
         if self.watch { format!("{answer}\n") } else { format!("{answer:#}\n") }
     }
 }

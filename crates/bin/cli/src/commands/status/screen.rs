@@ -9,11 +9,21 @@ use ande_ops::{
 };
 use ande_primitives::forks::{ChangeList, Upgrade};
 
-/// Formats the chain summary, the node table and the diagnosis.
-pub(super) fn screen(nodes: &[Asked], diagnosis: &Diagnosis) -> String {
+use super::sections::{bridge, bridge_of, fees, fees_of};
+
+/// Returns the node that is furthest ahead.
+pub(super) fn best_of(nodes: &[Asked]) -> Option<&NodeStatus> {
     let answers = nodes.iter().filter_map(|asked| asked.answer.as_ref().ok());
-    let best = answers.max_by_key(|node| (node.chain.latest, node.consensus.round));
+    answers.max_by_key(|node| (node.chain.latest, node.consensus.round))
+}
+
+/// Formats the chain summary, the fees, the bridge, the node table and the diagnosis.
+pub(super) fn screen(nodes: &[Asked], diagnosis: &Diagnosis) -> String {
+    let best = best_of(nodes);
     let mut text = best.map_or_else(String::new, chain);
+    text.extend(fees_of(nodes).map(fees));
+    text.extend(bridge_of(nodes).map(bridge));
+    text.extend(best.map(|_| "\n"));
     text.push_str(&rows(nodes, best));
     text + &diagnosis.lines()
 }
@@ -51,6 +61,9 @@ fn chain(best: &NodeStatus) -> String {
         consensus.total_weight.unwrap_or(0),
         best.fault_tolerance.unwrap_or(0)
     );
+    if best.forks.upgrades.is_empty() {
+        text.push_str("no scheduled changes\n");
+    }
     for upgrade in &best.forks.upgrades {
         let _ = writeln!(text, "{}", printable(&readiness(upgrade)));
     }
@@ -60,7 +73,6 @@ fn chain(best: &NodeStatus) -> String {
             .as_ref()
             .map_or_else(|| "no L1 settlement\n".to_owned(), |l1| settlement(best, l1)),
     );
-    text.push('\n');
     text
 }
 

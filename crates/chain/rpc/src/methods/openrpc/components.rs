@@ -155,6 +155,8 @@ pub(super) fn schemas() -> Value {
             ("settlement", any(), true),
             ("l1", any(), true),
             ("exitBlock", number(), false),
+            ("bridge", any(), false),
+            ("fees", any(), false),
         ]),
     })
 }

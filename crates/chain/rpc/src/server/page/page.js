@@ -12,7 +12,32 @@ function age(millis) {
   if (!Number.isFinite(millis)) return "-";
   const seconds = Math.max(0, millis) / 1000;
   if (seconds < 10) return `${seconds.toFixed(1)} s`;
-  return seconds < 600 ? `${Math.floor(seconds)} s` : `${Math.floor(seconds / 60)} min`;
+  if (seconds < 600) return `${Math.floor(seconds)} s`;
+  return seconds < 7200 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3600)} h`;
+}
+
+const duration = (seconds) => (seconds == null ? "-" : age(seconds * 1000));
+
+// Formats Unix seconds. A validator can announce a time that no Date can hold.
+function date(seconds) {
+  const time = new Date(seconds * 1000);
+  return Number.isNaN(time.getTime()) ? String(seconds) : time.toISOString().replace(/T(.*)\..*/, " $1 UTC");
+}
+
+// Formats a hexadecimal amount of wei.
+function amount(wei, decimals, unit) {
+  if (wei == null) return "-";
+  return `${(Number(wei) / 10 ** decimals).toLocaleString("en", { maximumSignificantDigits: 4 })} ${unit}`;
+}
+
+// Renders problems or delays with their remedies.
+function reasons(id, items) {
+  node(id).replaceChildren(...items.map((it) => {
+    const item = document.createElement("li");
+    item.textContent = `${it.what} (${it.remedy})`;
+    if (it.severity) item.dataset.severity = it.severity;
+    return item;
+  }));
 }
 
 // Renders one row per item. `describe` returns the cells, classes and key of a row.
@@ -32,6 +57,65 @@ function rows(id, items, describe) {
   node(id).replaceChildren(...made);
 }
 
+function showUpgrades(upgrades, now) {
+  node("scheduled").hidden = !upgrades.length;
+  rows("upgrades", upgrades, (it) => {
+    const [ready, notReady, unheard] = [it.ready, it.not_ready, it.unheard].map(list);
+    const obstacles = [
+      it.is_announced && "postponed until a quorum is ready",
+      !it.is_announced && !it.has_quorum && "no quorum is ready",
+      notReady.length && `not ready: ${notReady.join(", ")}`,
+      unheard.length && `not heard: ${unheard.join(", ")}`,
+    ].filter(Boolean);
+    return {
+      key: it.fork,
+      classes: obstacles.length ? ["late"] : [],
+      cells: [
+        it.fork, `${date(it.time)}${it.is_announced ? " or later" : ""}`, list(it.changes).join(", ") || "-",
+        `${ready.length} of ${ready.length + notReady.length + unheard.length}, ${it.ready_percent} % of the stake`,
+        obstacles.join("; ") || (it.time * 1000 > now ? "on time" : "applies from the next block"),
+      ],
+    };
+  });
+}
+
+function showFees(fees) {
+  node("fees").hidden = !fees;
+  if (!fees) return;
+  text("fee-state", fees.floor == null ? "off" : "");
+  node("fee-tiles").hidden = fees.floor == null && fees.fund_available == null;
+  text("fee-floor", amount(fees.floor, 9, "gwei"));
+  text("fee-price", amount(fees.price, 9, "gwei"));
+  text("fee-report", duration(fees.report_age_seconds));
+  text("fee-fund", amount(fees.fund_available, 18, "ETH"));
+  text("fee-runway", fees.runway_days == null ? "" : `, for ${Number(fees.runway_days).toFixed(1)} days`);
+}
+
+function showBridge(bridge) {
+  node("bridge").hidden = !bridge;
+  if (!bridge) return;
+  const { last_record: last, proposal } = bridge;
+  text("bridge-state", `${bridge.state}, withdrawal delay ${duration(bridge.delay_seconds)}`);
+  text("last-record", last?.height);
+  text("last-record-detail", last ? `, batch ${last.batch}, ready at ${date(last.ready_at)}` : "");
+  text("ready-record", bridge.ready_record?.height);
+  text("unrecorded", bridge.unrecorded_seconds == null ? "none" : duration(bridge.unrecorded_seconds));
+  text("proposal", proposal?.id ?? "none");
+  const outlook = proposal?.due_at == null ? ", waits for approvals" : `, executable from ${date(proposal.due_at)}`;
+  text("proposal-detail", proposal ? outlook : "");
+
+  const attesters = list(bridge.attesters);
+  const count = (state) => attesters.filter((it) => it.state === state).length;
+  const signing = count("unknown") === attesters.length ? "this node has not asked them" : `${count("signs")} sign`;
+  node("attester-section").hidden = !attesters.length;
+  text("threshold", `threshold ${bridge.threshold} of ${attesters.length}, ${signing}`);
+  rows("attesters", attesters, (it) => ({
+    key: it.address,
+    classes: ["signs", "unknown"].includes(it.state) ? [] : [it.state === "behind" ? "late" : "down"],
+    cells: [it.address, it.endpoint, it.state, it.error ?? ""],
+  }));
+}
+
 function show(doc) {
   const { chain = {}, consensus = {} } = doc;
   const l1 = doc.l1 ?? {};
@@ -48,12 +132,11 @@ function show(doc) {
   const state = !doc.ready ? "bad" : problems.length ? "warning" : "good";
   text("state", `${{ bad: "not ready, ", warning: "warning, ", good: "" }[state]}${consensus.phase}`);
   document.body.dataset.state = state;
-  node("problems").replaceChildren(...problems.map((problem) => {
-    const item = document.createElement("li");
-    item.textContent = `${problem.what} (${problem.remedy})`;
-    item.dataset.severity = problem.severity;
-    return item;
-  }));
+  reasons("problems", problems);
+  reasons("delays", [...list(doc.bridge?.delays), ...list(doc.fees?.delays)]);
+  showUpgrades(list(doc.forks?.upgrades), now);
+  showFees(doc.fees);
+  showBridge(doc.bridge);
 
   const blocks = list(doc.blocks);
   text("height", chain.latest);
