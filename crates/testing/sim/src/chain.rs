@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use crate::{
     Invariant,
     fault::Kind,
+    parameters,
     process::Process,
     signer::Signer,
     store::Store,
@@ -89,6 +90,7 @@ impl Chain {
             check_time(candidate, clock, start.parent.timestamp_ms, tolerance)
                 .inspect_err(|_| world.count("abstention because of a timestamp"))?;
         }
+        parameters::admit(&self.process, &candidate.block).map_err(Verdict::Unknown)?;
         self.note_valid(&candidate.block);
         let stored = self.write(|store| {
             let is_next = store.next() == start.height;
@@ -189,6 +191,7 @@ impl Application for Chain {
             return Err(AppError::Unavailable("the proposal is forged".into()));
         }
         let (block, round) = (self.new_block(turn), turn.round);
+        parameters::admit(&self.process, &block).map_err(AppError::Unavailable)?;
         self.note_valid(&block);
         let built = self.write(|store| {
             if store.parent() != turn.start.parent {

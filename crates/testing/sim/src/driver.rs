@@ -116,6 +116,7 @@ async fn inject(world: &'static World, fault: &Fault) {
         Kind::L1Reorg(depth) => world.l1.lock().reorg(world, *depth),
         Kind::SetChange(stakes) => world.l1.lock().mempool.push(Call::SetStakes(stakes.clone())),
         Kind::NewEra => world.l1.lock().mempool.push(Call::BeginEra),
+        Kind::BlockTime(ms) => world.l1.lock().mempool.push(Call::LockIn(*ms)),
         Kind::Restore => restore_later(world, fault).await,
         _ => {}
     }

@@ -94,12 +94,14 @@ pub(crate) enum Kind {
     /// The contract gets these stakes for its next validator sets.
     SetChange(Vec<u64>),
     NewEra,
+    /// The contract locks in this block time, in milliseconds. The run goes on beyond the notice.
+    BlockTime(u64),
 }
 
 /// One entry of a schedule.
 #[derive(Clone, Debug)]
 pub struct Fault {
-    /// The position in the seed's complete schedule.
+    /// The number of the fault within the seed's complete schedule.
     pub id: usize,
     /// The start, in milliseconds of virtual time.
     pub at: u64,
@@ -137,6 +139,7 @@ impl Fault {
             Kind::L1Reorg(_) => "fault: L1 reorg",
             Kind::SetChange(_) => "fault: validator set change",
             Kind::NewEra => "fault: new era",
+            Kind::BlockTime(_) => "fault: parameter change",
         }
     }
 }
@@ -173,6 +176,7 @@ impl fmt::Display for Fault {
             Kind::L1Reorg(depth) => return write!(f, "L1 reorgs {depth} block(s)"),
             Kind::SetChange(stakes) => return write!(f, "the stakes become {stakes:?}"),
             Kind::NewEra => return write!(f, "the contract begins a new era"),
+            Kind::BlockTime(ms) => return write!(f, "the block time becomes {ms} ms"),
         }?;
         write!(f, ", for {} ms", self.duration)
     }

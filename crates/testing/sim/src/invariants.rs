@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     fault::Group,
+    parameters::LAUNCH_BLOCK_TIME_MS,
     world::{World, now},
 };
 
@@ -32,6 +33,9 @@ pub enum Invariant {
     Locking,
     /// Slashing protection and the WAL still have every released vote after a crash.
     Durability,
+    /// Every node gives a block the parameters that L1's final schedule gives its timestamp, also
+    /// after later L1 blocks have become final.
+    Parameters,
     /// No honest node exits unless its disk fails, and no code panics or spins.
     NoFailure,
     /// After the faults the chain resumes, all nodes catch up, and each acknowledged transaction
@@ -73,11 +77,26 @@ pub(crate) struct History {
     /// The time at which the last of those blocks was certified.
     pub(crate) last_finalized_at: u64,
     pub(crate) final_transactions: BTreeSet<Bytes>,
+    /// The block times that are final on L1, by the Unix time from which each applies.
+    final_block_times: BTreeMap<u64, u64>,
+    /// For each timestamp in seconds, the first node that accepted such a block, and the block time
+    /// that it gave the block.
+    given_block_times: BTreeMap<u64, (usize, u64)>,
 }
 
 impl History {
     fn finalized_at(&self, height: Height) -> Option<(Era, B256)> {
         self.finalized.get(height.0 as usize - 1).copied()
+    }
+
+    /// Looks the value up without the product's schedule, so that a fault in that cannot hide.
+    fn check_block_time(&self, node: usize, time: u64, given: u64) -> Checked {
+        let change = self.final_block_times.range(..=time).next_back();
+        let scheduled = change.map_or(LAUNCH_BLOCK_TIME_MS, |(_, ms)| *ms);
+        (given == scheduled).ok_or_else(|| {
+            let detail = format!("n{node} gave a block of {time} the block time {given} ms");
+            (Invariant::Parameters, format!("{detail}, but L1 has {scheduled} ms"))
+        })
     }
 }
 
@@ -223,8 +242,32 @@ impl World {
         });
     }
 
+    /// Checks the block time that a node gives a block whose timestamp is `time` in seconds.
+    pub(crate) fn on_parameters(&self, node: usize, time: u64, block_time: u64) {
+        if block_time != LAUNCH_BLOCK_TIME_MS {
+            self.count("block with changed parameters");
+        }
+        self.check(|history| {
+            history.given_block_times.entry(time).or_insert((node, block_time));
+            history.check_block_time(node, time, block_time)
+        });
+    }
+
+    /// Checks that a newly final schedule changes no block that a node has accepted.
+    pub(crate) fn on_final_schedule(&self, block_times: &BTreeMap<u64, u64>) {
+        self.check(|history| {
+            history.final_block_times.clone_from(block_times);
+            let mut given = history.given_block_times.iter();
+            given.try_for_each(|(time, (node, ms))| history.check_block_time(*node, *time, *ms))
+        });
+    }
+
     /// Checks a block that a node drops because of a new era.
     pub(crate) fn on_drop(&self, node: usize, block: &Block) {
+        let first_change = self.history.lock().final_block_times.keys().next().copied();
+        if first_change.is_some_and(|time| time <= block.header.timestamp_ms / 1_000) {
+            self.count("block with changed parameters reorged out");
+        }
         self.check(|history| match history.finalized_at(block.height()) {
             Some((_, hash)) if hash == block.hash() => Err((
                 Invariant::Finality,

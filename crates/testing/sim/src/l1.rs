@@ -1,4 +1,4 @@
-//! L1 in memory, with a stand-in for the contracts: batches, validator sets and eras.
+//! L1 in memory, with a stand-in for the contracts: batches, validator sets, eras and parameters.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -15,10 +15,12 @@ use crate::{
     Invariant, Scenario,
     key::Key,
     store::GENESIS,
-    world::{CHAIN_ID, World},
+    world::{CHAIN_ID, START_MS, World, now},
 };
 
 pub(crate) const BLOCK_MS: u64 = 700;
+/// The interval at which nodes read the contracts.
+pub(crate) const POLL_MS: u64 = 400;
 /// The number of blocks that a reorg can drop.
 pub(crate) const FINALITY_DEPTH: usize = 2;
 
@@ -28,6 +30,8 @@ pub(crate) enum Call {
     Post(Arc<Built>, Checkpoint, QuorumCertificate),
     SetStakes(Vec<u64>),
     BeginEra,
+    /// Locks in a block time in milliseconds. The announcement and the signals are omitted.
+    LockIn(u64),
 }
 
 /// The contracts' storage after one L1 block.
@@ -38,6 +42,8 @@ pub(crate) struct Contract {
     era_starts: Vec<Height>,
     pub(crate) sets: BTreeMap<(Era, Epoch), Arc<EpochSet>>,
     stakes: Vec<u64>,
+    /// The block times in milliseconds that are locked in, by the Unix time from which each applies.
+    pub(crate) block_times: BTreeMap<u64, u64>,
 }
 
 impl Contract {
@@ -86,11 +92,18 @@ impl Contract {
         });
     }
 
-    /// Executes a call. Returns the L2 blocks that it adds.
-    fn execute(&mut self, world: &World, call: &Call) -> Vec<Block> {
+    /// Executes a call in an L1 block with this timestamp. Returns the L2 blocks that it adds.
+    fn execute(&mut self, world: &World, call: &Call, time: u64) -> Vec<Block> {
         match call {
             Call::SetStakes(stakes) => self.stakes.clone_from(stakes),
             Call::BeginEra => self.begin_era(&world.scenario, &world.keys),
+            Call::LockIn(ms) => {
+                let notice = world.scenario.notice.expect("a scenario with changes has a notice");
+                let earliest = self.block_times.last_key_value().map_or(0, |(last, _)| last + 1);
+                let from = earliest.max(time + notice);
+                world.log(format_args!("L1 locks in a block time of {ms} ms from {from}"));
+                self.block_times.insert(from, *ms);
+            }
             Call::Post(batch, checkpoint, certificate) => {
                 let header = &batch.header;
                 if (header.era, header.parent_batch_hash) != (self.era(), self.tip.hash) {
@@ -134,6 +147,7 @@ impl Contract {
 }
 
 struct L1Block {
+    time: u64,
     contract: Arc<Contract>,
     calls: Vec<Call>,
     l2_blocks: Vec<Block>,
@@ -141,6 +155,8 @@ struct L1Block {
 
 pub(crate) struct L1 {
     pub(crate) finalized: Arc<Contract>,
+    /// The timestamp of the last final block, in Unix seconds.
+    pub(crate) final_time: u64,
     /// The blocks that are not final, oldest first.
     recent: VecDeque<L1Block>,
     pub(crate) mempool: Vec<Call>,
@@ -153,9 +169,15 @@ impl L1 {
             era_starts: Vec::new(),
             sets: BTreeMap::new(),
             stakes: scenario.stakes.clone(),
+            block_times: BTreeMap::new(),
         };
         contract.begin_era(scenario, keys);
-        Self { finalized: Arc::new(contract), recent: VecDeque::new(), mempool: Vec::new() }
+        Self {
+            finalized: Arc::new(contract),
+            final_time: START_MS / 1_000,
+            recent: VecDeque::new(),
+            mempool: Vec::new(),
+        }
     }
 
     pub(crate) fn latest(&self) -> &Arc<Contract> {
@@ -170,18 +192,23 @@ impl L1 {
 
     pub(crate) fn mine(&mut self, world: &World) {
         let (mut contract, calls) = (self.latest().clone(), std::mem::take(&mut self.mempool));
-        let added = calls.iter().flat_map(|call| Arc::make_mut(&mut contract).execute(world, call));
+        let time = (START_MS + now()) / 1_000;
+        let added =
+            calls.iter().flat_map(|call| Arc::make_mut(&mut contract).execute(world, call, time));
         let l2_blocks = added.collect();
-        self.recent.push_back(L1Block { contract, calls, l2_blocks });
+        self.recent.push_back(L1Block { time, contract, calls, l2_blocks });
         if self.recent.len() > FINALITY_DEPTH
-            && let Some(L1Block { contract, l2_blocks, .. }) = self.recent.pop_front()
+            && let Some(L1Block { time, contract, l2_blocks, .. }) = self.recent.pop_front()
         {
             l2_blocks.iter().for_each(|block| world.on_final(block));
             if contract.era() > self.finalized.era() {
                 world.log(format_args!("L1 finalizes era {}", contract.era()));
                 world.count("new era");
             }
-            self.finalized = contract;
+            if contract.block_times != self.finalized.block_times {
+                world.on_final_schedule(&contract.block_times);
+            }
+            (self.finalized, self.final_time) = (contract, time);
         }
     }
 
@@ -190,6 +217,9 @@ impl L1 {
         for block in self.recent.split_off(self.recent.len().saturating_sub(depth)) {
             if !block.l2_blocks.is_empty() {
                 world.count("batch reorged out of L1");
+            }
+            if block.calls.iter().any(|call| matches!(call, Call::LockIn(_))) {
+                world.count("parameter change reorged out of L1");
             }
             self.mempool.extend(block.calls.into_iter().filter(|_| world.random().percent(50)));
         }

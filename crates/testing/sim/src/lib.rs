@@ -14,6 +14,7 @@
 //! | `network`, `wal`, `platform` | implement the engine's platform |
 //! | `key`, `signer`, `remote_signer` | slashing protection's storage, and a remote signer with its lease |
 //! | `chain`, `store`, `poster`, `l1` | stand in for the sequencer, its database, the batcher and the contracts |
+//! | `parameters` | read the changes of parameters from L1, and apply them to blocks and to the engine |
 //!
 //! # Determinism
 //!
@@ -35,6 +36,7 @@ mod l1;
 mod lease;
 mod network;
 mod node;
+mod parameters;
 mod platform;
 mod poster;
 mod process;

@@ -26,10 +26,12 @@ use tokio::sync::watch;
 use tracing::Instrument as _;
 
 use crate::{
-    Invariant,
+    Invariant, Scenario,
     chain::Chain,
     fault::Kind,
     host::SimulatedHost,
+    l1::POLL_MS,
+    parameters::{self, LAUNCH_BLOCK_TIME_MS, Parameters, follow_fork_contract},
     platform::Simulated,
     poster::Poster,
     process::{Crash, Process},
@@ -38,9 +40,6 @@ use crate::{
     wal,
     world::{CHAIN_ID, World, now, sleep},
 };
-
-const BLOCK_TIME: Duration = Duration::from_secs(1);
-const L1_POLL_MS: u64 = 400;
 
 pub(crate) struct Node {
     pub(crate) index: usize,
@@ -68,16 +67,17 @@ pub(crate) struct Node {
 pub(crate) struct Backup(Store, wal::File, Vec<StoredRecord>, Option<HighWater>);
 
 impl Node {
-    pub(crate) fn new(index: usize, key: usize) -> Self {
+    pub(crate) fn new(index: usize, scenario: &Scenario) -> Self {
+        let parameters = Parameters::unread(scenario.notice.is_some());
         let seed = [index as u8 + 1; 32];
         let peer = Keypair::ed25519_from_bytes(seed).expect("any seed is a key").public().into();
         Self {
             index,
-            key,
+            key: scenario.keys[index],
             peer,
             engine_peer: malachitebft_sync::PeerId::from_libp2p(&peer),
             identity: NodeKey::from_seed(&seed),
-            store: Mutex::default(),
+            store: Mutex::new(Store { parameters, ..Store::default() }),
             changes: watch::Sender::new(()),
             wal: Mutex::default(),
             records: Mutex::default(),
@@ -202,6 +202,9 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
     *node.running.lock() = Some((process.clone(), poster.clone()));
     spawn_service(process, read_l1(process.clone()));
     spawn_service(process, async move { poster.run().await });
+    if let Some(notice) = world.scenario.notice {
+        spawn_service(process, follow_fork_contract(process.clone(), notice));
+    }
 
     let view = watch::Sender::new(View::default());
     if signer.is_remote() {
@@ -245,8 +248,11 @@ async fn run(process: &Arc<Process>) -> eyre::Result<()> {
     // No file can exist below this path, and nothing listens on the address.
     let (directory, listen) = ("/dev/null".into(), SocketAddr::from((Ipv4Addr::LOCALHOST, 0)));
     let name = format!("{process:?}");
-    let config =
-        BftConfig::new(directory, listen, node.identity.clone(), name, CHAIN_ID, BLOCK_TIME);
+    let block_time = Duration::from_millis(LAUNCH_BLOCK_TIME_MS);
+    let config = BftConfig {
+        timing: parameters::timing(world, node),
+        ..BftConfig::new(directory, listen, node.identity.clone(), name, CHAIN_ID, block_time)
+    };
     let engine = BftEngine::new(config, gate, watch::channel(peers.collect()).1)?;
     let engine = engine.with_seen_votes(seen);
     let engine = engine.with_view(view).with_platform(Arc::new(Simulated(process.clone())));
@@ -277,7 +283,7 @@ async fn read_l1(process: Arc<Process>) {
                 continue;
             }
         }
-        sleep(L1_POLL_MS).await;
+        sleep(POLL_MS).await;
     }
 }
 
@@ -320,7 +326,7 @@ async fn follow(process: &Process, chain: &Chain, is_done: impl Fn() -> bool) ->
                 (it.block.header.parent_hash, Some(it.block.header.era)) == (parent, era)
             })
         };
-        if let Some(commit) = next {
+        if let Some(commit) = next.filter(|it| parameters::admit(process, &it.block).is_ok()) {
             chain.commit(commit).await?;
         } else if is_done() {
             return Ok(());

@@ -7,7 +7,7 @@ use ande_primitives::{QuorumFraction, ScheduleMode, ScheduleRules};
 use crate::{
     Random,
     fault::{Fault, Group, Kind, Moment},
-    l1::FINALITY_DEPTH,
+    l1::{BLOCK_MS, FINALITY_DEPTH},
 };
 
 /// Numbers of validator keys. Small sets are more frequent: they are cheaper, and fewer faults
@@ -21,6 +21,12 @@ const STARTS: Range<u64> = 500..11_000;
 const DURATIONS: Range<u64> = 200..7_000;
 /// The share of the scenarios without twins in which a validator is restored from a backup.
 const RESTORE_PERCENT: u64 = 15;
+/// The share of the scenarios without a restore in which the chain has a fork contract.
+const FORK_CONTRACT_PERCENT: u64 = 20;
+/// The range of notices in seconds. A healthy node's final L1 block is less than 4 seconds old.
+const NOTICES: Range<u64> = 4..7;
+/// Separates the random stream of parameter changes from the stream of the other faults.
+const PARAMETER_STREAM: u64 = 0x7061_7261_6d73;
 /// The length of the partition that forks the chain, in milliseconds.
 const FORK_MS: u64 = 60_000;
 
@@ -46,6 +52,8 @@ pub struct Scenario {
     pub(crate) latency: u64,
     /// Whether nodes relay gossip to peers that the publisher did not reach.
     pub(crate) relays: bool,
+    /// The notice of the fork contract in seconds, if the chain has that contract.
+    pub(crate) notice: Option<u64>,
 }
 
 impl Scenario {
@@ -73,6 +81,7 @@ impl Scenario {
             rules: ScheduleRules::new(mode, interval, windows, 0).expect("no count is zero"),
             latency: random.pick(&[5, 40, 150]),
             relays: random.percent(50),
+            notice: None,
         };
         if twin.is_none() && random.percent(RESTORE_PERCENT) {
             scenario.stakes.fill(1);
@@ -92,7 +101,36 @@ impl Scenario {
             let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::Silence);
             faults.push(Fault { id: 0, at: random.within(STARTS), duration: 0, nodes, kind });
         }
-        scenario.with(faults)
+        scenario.with(faults).with_parameter_changes(&mut Random(seed ^ PARAMETER_STREAM))
+    }
+
+    /// May add changes of the block time, each with faults that are timed to disturb it. The other
+    /// faults keep their ids.
+    fn with_parameter_changes(mut self, random: &mut Random) -> Self {
+        if !random.percent(FORK_CONTRACT_PERCENT) {
+            return self;
+        }
+        let notice = *self.notice.insert(random.within(NOTICES)) * 1_000;
+        let (none, all) = (Group::default(), Group::from_iter(0..self.keys.len()));
+        for _ in 0..random.pick(&[1, 1, 2]) {
+            let at = random.within(STARTS.start..STARTS.end / 2);
+            let change = Kind::BlockTime(random.pick(&[400, 700, 2_000]));
+            let one = Group::from_index(random.index(self.keys.len()));
+            let cut_off = random.pick(&[one, one, all]);
+            let beyond_notice = notice + random.within(2_000..6_000);
+            for (percent, at, duration, nodes, kind) in [
+                (100, at, beyond_notice, none, change),
+                (60, at + random.within(0..1_500), beyond_notice, cut_off, Kind::L1Outage),
+                (30, at + random.within(0..3 * BLOCK_MS), 0, none, Kind::L1Reorg(FINALITY_DEPTH)),
+                (30, at + notice + random.within(0..2_000), 0, none, Kind::NewEra),
+            ] {
+                if random.percent(percent) {
+                    self.faults.push(Fault { id: self.faults.len(), at, duration, nodes, kind });
+                }
+            }
+        }
+        self.faults.sort_by_key(|fault| fault.at);
+        self
     }
 
     /// A scenario beyond the fault tolerance, which must violate
@@ -106,6 +144,7 @@ impl Scenario {
             twin: Some(0),
             remote: Group::default(),
             quorum: QuorumFraction::TWO_THIRDS,
+            notice: None,
             ..Self::from_seed(seed)
         };
         scenario.with(vec![Fault { id: 0, at: 0, duration: FORK_MS, nodes, kind }])
@@ -249,6 +288,9 @@ impl fmt::Display for Scenario {
             rules.mode(),
             rules.epoch_length(),
         )?;
+        if let Some(notice) = self.notice {
+            writeln!(f, "changes of parameters have a notice of {notice} s")?;
+        }
         for (node, key) in self.keys.iter().enumerate().skip(stakes.len()) {
             let role = if Some(*key) == self.twin { "twin" } else { "standby" };
             writeln!(f, "n{node} is the {role} of n{key}")?;

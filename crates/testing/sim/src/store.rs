@@ -9,7 +9,7 @@ use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::{Candidate, Parent};
 use ande_primitives::{Block, Commit, EpochSet, Era, Height, Round};
 
-use crate::{l1::Contract, world::now};
+use crate::{l1::Contract, parameters::Parameters, world::now};
 
 pub(crate) const GENESIS: B256 = B256::repeat_byte(0x11);
 
@@ -26,6 +26,7 @@ pub(crate) struct Store {
     pub(crate) included: BTreeSet<Bytes>,
     /// The last final state of the contracts that the node has stored.
     pub(crate) l1: Option<Arc<Contract>>,
+    pub(crate) parameters: Parameters,
     pub(crate) committed_at: u64,
 }
 

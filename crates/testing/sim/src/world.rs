@@ -24,7 +24,7 @@ use crate::{
 
 pub(crate) const CHAIN_ID: u64 = 6174;
 /// The Unix time in milliseconds at which every run begins.
-const START_MS: u64 = 1_800_000_000_000;
+pub(crate) const START_MS: u64 = 1_800_000_000_000;
 
 static ELAPSED_MS: AtomicU64 = AtomicU64::new(0);
 
@@ -77,7 +77,7 @@ impl World {
     pub(crate) fn new(scenario: Scenario, prints_trace: bool) -> &'static Self {
         let domain = Domain::new(1, [1; 20].into(), CHAIN_ID);
         let keys = Vec::from_iter((0..scenario.stakes.len()).map(Key::new));
-        let nodes = scenario.keys.iter().enumerate().map(|(index, key)| Node::new(index, *key));
+        let nodes = (0..scenario.keys.len()).map(|index| Node::new(index, &scenario));
         let nodes = Vec::from_iter(nodes);
         Box::leak(Box::new(Self {
             signers: scenario

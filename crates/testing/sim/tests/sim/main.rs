@@ -6,12 +6,12 @@ use std::{
     process::{Command, Output},
 };
 
-use ande_sim::{Invariant, Scenario, Violation, shrink};
+use ande_sim::{Fault, Invariant, Scenario, Violation, shrink};
 use serde_json::Value;
 
 /// Faults and branches that the fixed seeds must reach. Without this list, a change could make the
 /// runs harmless and leave them passing.
-const REACHED: [&str; 45] = [
+const REACHED: [&str; 50] = [
     "fault: L1 outage",
     "fault: L1 reorg",
     "fault: clock skew",
@@ -21,6 +21,7 @@ const REACHED: [&str; 45] = [
     "fault: full disk",
     "fault: loss",
     "fault: loss of blocks",
+    "fault: parameter change",
     "fault: partition",
     "fault: permanent silence",
     "fault: power loss",
@@ -37,7 +38,10 @@ const REACHED: [&str; 45] = [
     "abstention because of a timestamp",
     "batch reorged out of L1",
     "batch taken over by a later poster",
+    "block beyond the horizon",
     "block proposed again",
+    "block with changed parameters",
+    "block with changed parameters reorged out",
     "blocks reorged out by a new era",
     "catch-up",
     "crash during a write",
@@ -47,6 +51,7 @@ const REACHED: [&str; 45] = [
     "forged proposal of a later round",
     "lock carried into a later round",
     "new era",
+    "parameter change reorged out of L1",
     "peer banned",
     "remote signer restored",
     "round change",
@@ -92,6 +97,24 @@ fn the_seeds_of_fixed_bugs_pass() {
         let report = passing(&format!("--seed {seed}"));
         assert!(report["counters"][branch].is_object(), "find a new seed with run.sh {patch}");
     }
+}
+
+#[test]
+fn the_engine_follows_a_change_of_the_block_time() {
+    let slower = |seed| {
+        let scenario = Scenario::from_seed(seed);
+        let is_slower = |it: &&Fault| it.to_string() == "the block time becomes 2000 ms";
+        let id = scenario.faults.iter().find(is_slower)?.id;
+        (!scenario.to_string().contains("twin")).then_some((seed, id))
+    };
+    let (seed, id) = (0..).find_map(slower).unwrap();
+    let output = simulator(&format!("--seed {seed} --only {id} --trace"));
+    let trace = String::from_utf8(output.stdout).unwrap();
+    let commits = trace.lines().filter_map(|line| line.split_once(" n0 commits "));
+    let times = Vec::from_iter(commits.map(|(time, _)| time.trim().parse::<u64>().unwrap()));
+    let gaps = Vec::from_iter(times.array_windows().map(|[before, after]| after - before));
+    // Without the change, the heartbeat brings a block every 1.5 seconds.
+    assert!(gaps[0] < 1_800 && gaps.iter().rev().take(2).all(|gap| *gap > 1_800), "{gaps:?}");
 }
 
 #[test]
