@@ -30,6 +30,12 @@ error WrongStatus(uint32 id, uint8 status);
 error NotUnlocked(uint256 unlockTime);
 error StillJailed(uint64 until);
 
+// Removals
+error NotRemovable(uint32 id);
+error RemovalNotOpen();
+error RemovalNotReady(uint32 id);
+error SuccessorNeeded();
+
 // Epochs
 error EpochNotFrozen(uint64 epoch);
 error EpochAlreadyFrozen(uint64 epoch);

@@ -106,6 +106,8 @@ struct Validator {
     uint32 evictedBy;
     /// Id of the first set that the present signer can be in.
     uint32 signerFrom;
+    /// Number of the last removal that the validator approved.
+    uint32 approvedRemoval;
     // slot 5
     string rpcEndpoint;
 }
@@ -126,6 +128,25 @@ struct ValidatorView {
     uint64 jailedUntil;
     /// Time from which the stake can be claimed; 0 while it is not known.
     uint256 unlockTime;
+}
+
+/// @notice The owner's open request to remove a validator.
+struct RemovalView {
+    /// Number of the request, from 1.
+    uint32 number;
+    /// The validator to remove.
+    uint32 id;
+    /// The account whose registration completes the removal, or zero.
+    address successor;
+    /// Time until which the validator can confirm its presence at least.
+    uint256 deadline;
+    /// Whether the validator has confirmed its presence since the request.
+    bool confirmed;
+    /// Weight that has approved in the running epoch's set, and the weight of a quorum. Both are 0 during a halt.
+    uint256 approvedWeight;
+    uint256 neededWeight;
+    /// Whether a quorum has approved, or the validator has failed to confirm its presence.
+    bool ready;
 }
 
 /// @notice One member of a frozen set, in set order (ascending id).

@@ -89,6 +89,12 @@ abstract contract ConsensusStorage is IAndeConsensusEvents, ReentrancyGuardTrans
     EpochSet internal _haltedSet;
     /// @dev Time of the oldest halt whose absent candidates may still have their seats.
     uint64 internal _rollCallAt;
+    /// @dev The number and the time of the last request to remove a validator.
+    uint32 internal _removalNumber;
+    uint40 internal _removalRequestedAt;
+    /// @dev The validator of that request and the account that replaces it. Both are zero once the request is closed.
+    uint32 internal _removedId;
+    address internal _successor;
 
     modifier whenLaunched() {
         _requireLaunched();

@@ -256,7 +256,7 @@ abstract contract ConsensusViews is ScheduleReader, IAndeConsensusExtension {
 
     /// @inheritdoc IAndeConsensusExtension
     function version() external pure returns (string memory) {
-        return "0.4.0";
+        return "0.5.0";
     }
 
     /// @inheritdoc IAndeConsensusExtension

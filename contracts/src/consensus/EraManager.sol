@@ -53,7 +53,9 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
     /// @inheritdoc IAndeSlashing
     function confirmPresence(uint32 id) external {
         // A relaunch does not wait for everybody, so a candidate can still confirm after it.
-        require(_wasLaunched() && (!_isLaunched() || _validators[id].seenAt < _haltedAt), AlreadyLaunched());
+        uint256 seenAt = _validators[id].seenAt;
+        bool isDue = seenAt < _haltedAt || (id == _removedId && seenAt < _removalRequestedAt);
+        require(_wasLaunched() && (!_isLaunched() || isDue), AlreadyLaunched());
         Validator storage validator = _presentValidator(id);
         require(validator.activeIndexPlus1 != 0, WrongStatus(id, uint8(validator.status)));
         validator.seenAt = uint40(block.timestamp);
@@ -113,7 +115,7 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
     }
 
     /// @dev This code comes with the first coordinator, so there is one.
-    function _tipOf(LiveState memory live) private view returns (BatchTip memory) {
+    function _tipOf(LiveState memory live) internal view returns (BatchTip memory) {
         return IAndeSequencerCoordinator(live.coordinator).tip();
     }
 
@@ -132,7 +134,7 @@ abstract contract EraManager is CandidateList, IAndeSlashing {
     /// @return weight Of the members that count.
     /// @return quorum What `weight * den` must exceed to be a quorum.
     function _share(EpochSet memory set, function(Validator storage) view returns (bool) counts)
-        private
+        internal
         view
         returns (uint256 weight, uint256 quorum, uint256 den)
     {

@@ -5,6 +5,7 @@ import {IERC20Permit} from "@openzeppelin/contracts/token/ERC20/extensions/IERC2
 import {IERC20, SafeERC20} from "@openzeppelin/contracts/token/ERC20/utils/SafeERC20.sol";
 
 import {IAndeConsensusCore} from "../interfaces/IAndeConsensusCore.sol";
+import {IAndeRemovals} from "../interfaces/IAndeRemovals.sol";
 import {EndpointLib} from "../libraries/EndpointLib.sol";
 import {SignatureLib} from "../libraries/SignatureLib.sol";
 import {TypedDataLib} from "../libraries/TypedDataLib.sol";
@@ -141,6 +142,8 @@ abstract contract ValidatorRegistry is EpochManager {
         _checkEndpoint(r.p2pPeerId, rpcEndpoint);
         require(r.stake >= _hot.minStake, InsufficientStake(r.stake, _hot.minStake));
         require(r.stake <= type(uint96).max, ParamOutOfBounds("stake", _hot.minStake, type(uint96).max));
+        // One transaction makes both changes, so no set is frozen with only one of them.
+        if (r.owner == _successor) IAndeRemovals(address(this)).onSuccessor();
         if (_active.length >= _hot.maxValidators) _evict(r.stake, registry.nextId);
 
         id = registry.nextId++;

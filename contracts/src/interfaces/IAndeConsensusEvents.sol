@@ -39,6 +39,13 @@ interface IAndeConsensusEvents {
     event ExitClaimed(uint32 indexed id, address indexed to, uint256 paid, uint256 penalty);
     event ValidatorEvicted(uint32 indexed id, uint32 indexed by);
 
+    // Removals
+    event RemovalRequested(uint32 indexed number, uint32 indexed id, address successor);
+    event RemovalApproved(uint32 indexed number, uint32 indexed by);
+    /// @notice The request was completed or cancelled.
+    event RemovalClosed(uint32 indexed number);
+    event ValidatorRemoved(uint32 indexed id, address successor);
+
     // Penalties
     event ValidatorSlashed(
         uint32 indexed id, uint8 indexed reason, uint64 epoch, uint256 amount, address reporter, uint256 reward

@@ -62,6 +62,7 @@ interface IAndeSlashing is IAndeConsensusEvents {
 
     /// @notice Confirms after a halt that a candidate is present. Its owner or its signer must do so within 14 days of the
     ///         halt, even if the chain was relaunched meanwhile. A registration or `unjail` after the halt counts as well.
+    ///         A candidate confirms in the same way after the owner has requested its removal.
     /// @param id The candidate.
     /// @custom:reverts AlreadyLaunched when the chain runs and no confirmation is due, UnknownValidator, Unauthorized,
     ///                 WrongStatus

@@ -95,7 +95,7 @@ contract EpochsTest is ConsensusFixture {
         assertTrue(!consensus.isValidator(account(5)), "not in the set yet");
         assertEq(consensus.totalVotingPower(), 4000, "of the set");
         assertEq(consensus.getActiveValidatorsCount(), 4, "in the set");
-        assertEq(keccak256(bytes(consensus.version())), keccak256("0.4.0"), "version");
+        assertEq(keccak256(bytes(consensus.version())), keccak256("0.5.0"), "version");
         assertEq(keccak256(bytes(coordinator.version())), keccak256("0.4.1"), "version of the coordinator");
     }
 

@@ -35,6 +35,11 @@ mod sol_errors {
             error NotUnlocked(uint256 unlockTime);
             error StillJailed(uint64 until);
 
+            error NotRemovable(uint32 id);
+            error RemovalNotOpen();
+            error RemovalNotReady(uint32 id);
+            error SuccessorNeeded();
+
             error EpochNotFrozen(uint64 epoch);
             error EpochAlreadyFrozen(uint64 epoch);
             error EpochNotOpen(uint64 epoch);
@@ -204,6 +209,10 @@ impl core::fmt::Display for ContractError {
             }
             Self::UnknownValidator(e) => write!(f, "there is no validator {}", e.id),
             Self::StillJailed(e) => write!(f, "in jail until a batch has opened epoch {}, and the validator set of the epoch after the next is frozen", e.until),
+            Self::NotRemovable(e) => write!(f, "validator {} cannot be removed, because it has no seat in the next validator set or registration is not permissioned", e.id),
+            Self::RemovalNotOpen(_) => f.write_str("the request to remove a validator is not open; see `ande validator list`"),
+            Self::RemovalNotReady(e) => write!(f, "the removal of validator {0} is not ready; see `ande validator show {0}`", e.id),
+            Self::SuccessorNeeded(_) => f.write_str("only the registration of a successor can complete this removal, because the request names one or fewer than minValidators would remain"),
             Self::ForcedSize(e) => write!(f, "a forced transaction cannot have {} bytes", e.size),
             Self::FeeTooLow(e) => write!(f, "the fee is {} wei now", e.need),
             Self::NotEscapable(e) if e.at == 0 => {

@@ -15,6 +15,7 @@ enum Version {
     V0_2,
     V0_3,
     V0_4,
+    V0_5,
 }
 
 impl Version {
@@ -26,6 +27,7 @@ impl Version {
             (Some("0"), Some("2"), Some(_)) => Some(Self::V0_2),
             (Some("0"), Some("3"), Some(_)) => Some(Self::V0_3),
             (Some("0"), Some("4"), Some(_)) => Some(Self::V0_4),
+            (Some("0"), Some("5"), Some(_)) => Some(Self::V0_5),
             _ => None,
         }
     }
@@ -38,7 +40,7 @@ pub(crate) fn check_version(version: &str) -> Result<(), String> {
         return Ok(());
     }
     let shown: String = version.chars().take(MAX_SHOWN_CHARS).collect();
-    Err(format!("version {shown:?}, this software works with 0.1.x to 0.4.x"))
+    Err(format!("version {shown:?}, this software works with 0.1.x to 0.5.x"))
 }
 
 /// What a consensus contract can do.
@@ -47,7 +49,7 @@ pub struct ConsensusCapabilities(Version);
 
 impl ConsensusCapabilities {
     /// The capabilities of the contract that this release deploys.
-    pub const ALL: Self = Self(Version::V0_4);
+    pub const ALL: Self = Self(Version::V0_5);
 
     /// Returns the capabilities for the result of `version()`, or `None` if it is unsupported.
     #[must_use]
@@ -95,6 +97,12 @@ impl ConsensusCapabilities {
         self.0 >= Version::V0_3
     }
 
+    /// Whether the owner of a permissioned chain can request the removal of a validator.
+    #[must_use]
+    pub fn has_removals(self) -> bool {
+        self.0 >= Version::V0_5
+    }
+
     /// The contract ignores the downtime of an epoch that has fewer skipped windows than this.
     #[must_use]
     pub fn min_skipped_windows(self) -> u32 {
@@ -113,6 +121,7 @@ mod tests {
             ("0.2.0", (true, true, false, false, 2)),
             ("0.3.1", (true, true, true, false, 2)),
             ("0.4.0", (true, true, true, true, 1)),
+            ("0.5.0", (true, true, true, true, 1)),
         ] {
             let contract = ConsensusCapabilities::from_version(version).unwrap();
             let found = (
@@ -123,9 +132,10 @@ mod tests {
                 contract.min_skipped_windows(),
             );
             assert_eq!(found, expected, "{version}");
+            assert_eq!(contract.has_removals(), version == "0.5.0");
             check_version(version).unwrap();
         }
-        for unsupported in ["", "0.4", "0.5.0", "0.10.0", "1.1.0"] {
+        for unsupported in ["", "0.4", "0.6.0", "0.10.0", "1.1.0"] {
             assert_eq!(ConsensusCapabilities::from_version(unsupported), None);
             check_version(unsupported).unwrap_err();
         }

@@ -7,7 +7,7 @@
 //! |---|---|---|---|
 //! | v0.1.0 | 0.1 | Emits no `BatchRelayed`, and has no recovery. | None. |
 //! | v0.2.0 | 0.2 or 0.3 | Has no recovery. | Has no verifier and no exit either. |
-//! | v0.3.0 | 0.4 | Has no recovery. | Has no admin and no exit recipients. |
+//! | v0.3.0 | 0.4, which has no removals | Has no recovery. | Has no admin and no exit recipients. |
 //!
 //! The bridges of v0.2.0 and v0.3.0 also have the functions of [`LimitedBridge`].
 
