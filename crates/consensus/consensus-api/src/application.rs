@@ -165,8 +165,8 @@ pub trait Application: Send + Sync + 'static {
     async fn start_height(&self) -> Result<StartHeight, AppError>;
 
     /// Resolves when a block after `parent` is worth making: a transaction or a forced
-    /// transaction waits, or the heartbeat is due. Resolves at once if that is already so, or if
-    /// the chain has gone past `parent` meanwhile.
+    /// transaction waits, the validator set is changing, or the heartbeat is due. Resolves at once
+    /// if that is already so, or if the chain has gone past `parent` meanwhile.
     async fn work(&self, parent: &Parent);
 
     /// Whether this node is paused. A paused node starts only heights that the others have decided,

@@ -64,6 +64,7 @@ impl Application for Chain {
             () = self.parts.pool.wait_for_transactions() => {}
             () = self.wait_for_forced(consumed) => {}
             () = self.wait_for_report() => {}
+            () = self.wait_for_set_change(parent.height.next()) => {}
         }
     }
 

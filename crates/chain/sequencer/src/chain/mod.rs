@@ -18,6 +18,7 @@ mod omissions;
 mod ordering;
 mod pace;
 mod replay;
+mod set_change;
 mod sole_budget;
 mod stage;
 mod startup;
