@@ -15,6 +15,7 @@ mod apply;
 mod bridge;
 pub(crate) mod core_contracts;
 mod earlier_release;
+mod epochs;
 mod explorer;
 mod file;
 mod genesis;

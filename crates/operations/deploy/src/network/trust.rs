@@ -31,7 +31,8 @@ fn without_bridge(spec: &Spec) -> Vec<String> {
         format!("Guardian: {} can pause batches and registrations for 3 days.", owner.guardian),
         format!(
             "Owner: {} can, after a public delay of {}, change parameters, choose who may register, \
-             replace the guardian, announce forks and shorten that delay.",
+             replace the guardian, announce forks and shorten that delay. It can remove a validator \
+             that is absent for a day or that a quorum rejects.",
             any_of(&owner.proposers),
             duration(owner.delay)
         ),
@@ -75,7 +76,8 @@ fn with_bridge(spec: &Spec, bridge: &Bridge) -> Vec<String> {
         format!(
             "Owner: {} can, after a public delay of {}, change parameters and deposit caps, choose \
              who may register, replace the guardian, announce forks and shorten that delay. It can \
-             stop withdrawals through its guardian. An owner that holds enough stake tokens can \
+             remove a validator that is absent for a day or that a quorum rejects, and stop \
+             withdrawals through its guardian. An owner that holds enough stake tokens can \
              become the validators.",
             any_of(&owner.proposers),
             duration(owner.delay)

@@ -12,7 +12,7 @@ use eyre::Result;
 use serde_json::{Map, Value, json};
 
 use super::{
-    bridge,
+    bridge, epochs,
     file::{self, File},
     roles::Roles,
     source::{Source, digits},
@@ -46,8 +46,8 @@ fn spec(source: &Source, file: &File) -> Spec {
     let (chain, mut roles) = (&file.chain, Roles::new(source));
     let validators = validators(source, &file.validators, &mut roles);
     let gas_limits = MIN_SCHEDULED_GAS_LIMIT..=REACHABLE_GAS_LIMIT;
-    let (rotation, windows) =
-        (chain.rotation_interval.unwrap_or(100), chain.windows_per_epoch.unwrap_or(72));
+    let settings = settings(source, file);
+    let (rotation_interval, windows_per_epoch) = epochs::read(source, file, settings.block_time_ms);
     let imported = imported_state(source, file);
     let spec = Spec {
         name: source.text("name", &file.name, 64),
@@ -59,9 +59,9 @@ fn spec(source: &Source, file: &File) -> Spec {
             chain.gas_limit.unwrap_or(60_000_000),
             gas_limits,
         ),
-        rotation_interval: source.number("chain.rotation_interval", rotation, 1..=1_000_000) as u32,
-        windows_per_epoch: source.number("chain.windows_per_epoch", windows, 2..=10_000) as u32,
-        settings: settings(source, file),
+        rotation_interval,
+        windows_per_epoch,
+        settings,
         owner: owner(source, &file.owner, &mut roles),
         token: token(source, &file.stake_token, &mut roles, &validators),
         bridge: imported.is_none().then(|| {
