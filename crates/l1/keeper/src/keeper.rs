@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     downtime::Downtime, evidence::EvidenceReporter, freeze::SetFreezer, halt_advice::HaltAdvice,
-    jail::Jail, pools::PoolSlashes, presence::Presence,
+    jail::Jail, pools::PoolSlashes, presence::Presence, removal::Removal,
 };
 
 #[derive(Clone, Copy)]
@@ -21,6 +21,7 @@ enum Duty {
     Freeze,
     SettleDowntime,
     ConfirmPresence,
+    RespondToRemoval,
     RecordRoot,
     ReleaseDebts,
     CheckJail,
@@ -29,12 +30,13 @@ enum Duty {
 
 impl Duty {
     /// The most urgent first.
-    const ALL: [Self; 9] = [
+    const ALL: [Self; 10] = [
         Self::ReportVotes,
         Self::ReportCheckpoints,
         Self::Freeze,
         Self::SettleDowntime,
         Self::ConfirmPresence,
+        Self::RespondToRemoval,
         Self::RecordRoot,
         Self::ReleaseDebts,
         Self::CheckJail,
@@ -49,6 +51,7 @@ struct Duties {
     freezer: SetFreezer,
     downtime: Downtime,
     presence: Presence,
+    removal: Removal,
     roots: RootRecorder,
     debts: DebtRelease,
     jail: Jail,
@@ -140,6 +143,7 @@ impl Keeper {
             Duty::Freeze => duties.freezer.freeze_next(sender, view).await,
             Duty::SettleDowntime => duties.downtime.settle(sender, view).await,
             Duty::ConfirmPresence => duties.presence.confirm(sender, view).await,
+            Duty::RespondToRemoval => duties.removal.respond(sender, view).await,
             Duty::RecordRoot => duties.roots.step(sender, view).await,
             Duty::ReleaseDebts => duties.debts.step(sender, view).await,
             Duty::CheckJail => duties.jail.check(sender, view).await,

@@ -10,6 +10,7 @@
 //! | Freeze large validator sets | `freeze.rs` |
 //! | Settle downtime, which jails absent validators | `downtime.rs` |
 //! | Confirm this validator's presence after a halt | `presence.rs` |
+//! | Confirm this validator's presence when the owner requests its removal, and complete other removals | `removal.rs` |
 //! | Record withdrawal roots and release debts | `ande-bridge` |
 //! | Unjail this validator, and remove those that stay in jail | `jail.rs` |
 //! | Record a slash in a delegation pool | `pools.rs` |
@@ -32,6 +33,7 @@ mod keeper;
 mod parts;
 mod pools;
 mod presence;
+mod removal;
 
 pub use fees::{
     claim_payouts, follow_tip_recipient, sample_fee_fund, sample_posting_account, watch_fee_reports,
