@@ -58,7 +58,7 @@ impl ChainArgs {
     }
 
     /// The network file, where one is given.
-    fn network(&self) -> Result<Option<NetworkFile>> {
+    pub(crate) fn network(&self) -> Result<Option<NetworkFile>> {
         let Some(file) = &self.network else { return Ok(None) };
         let network = NetworkFile::read(file)?;
         ensure!(

@@ -40,6 +40,7 @@ mod config_file;
 mod deployment;
 mod events;
 mod exit_codes;
+mod forecast;
 mod help;
 mod nodes;
 mod output;

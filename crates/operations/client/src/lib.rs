@@ -5,6 +5,9 @@
 //! or collects it for a Safe or a hardware wallet. [`owner`], [`validator`], [`pool`], [`fee_fund`],
 //! [`proposal`], [`committee`], [`recovery`] and [`tx`] hold the tasks. Progress notes go to
 //! standard error, through [`text::note`].
+//!
+//! [`forecast`] estimates when a validator's changes take effect, and [`removal`] reads the request
+//! to remove a validator.
 
 pub mod address;
 pub mod amount;
@@ -12,6 +15,7 @@ pub mod committee;
 pub mod deployment;
 pub mod events;
 pub mod fee_fund;
+pub mod forecast;
 pub mod interrupts;
 pub mod owner;
 pub mod pending_transaction;
@@ -19,6 +23,7 @@ pub mod pool;
 pub mod proposal;
 pub mod provider;
 pub mod recovery;
+pub mod removal;
 pub mod rpc;
 pub mod send;
 pub mod sender;

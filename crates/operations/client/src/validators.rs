@@ -6,7 +6,10 @@ use ande_primitives::NodeId;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
-use crate::{amount::format_tokens, deployment::Deployment, send::refused};
+use crate::{
+    amount::format_tokens, deployment::Deployment, forecast::Expected, removal::OpenRemoval,
+    send::refused,
+};
 
 /// Validators per request.
 const PAGE: u32 = 100;
@@ -35,9 +38,13 @@ pub struct RegisteredValidator {
     pub weight: String,
     /// The first epoch in which the validator can have a seat.
     pub join_epoch: u64,
-    last_duty_epoch: u64,
-    jailed_until: u64,
+    pub(crate) last_duty_epoch: u64,
+    pub(crate) jailed_until: u64,
     unlock_time: u64,
+    /// What the validator waits for. [`Forecast`](crate::forecast::Forecast) fills this in.
+    pub expected: Vec<Expected>,
+    /// The owner's request to remove the validator, which the forecast also fills in.
+    pub removal: Option<OpenRemoval>,
 }
 
 /// The contract's `lastDutyEpoch` of a validator that exited before the launch.
@@ -103,11 +110,25 @@ impl From<&ValidatorView> for RegisteredValidator {
             last_duty_epoch: view.lastDutyEpoch,
             jailed_until: view.jailedUntil,
             unlock_time: u64::try_from(view.unlockTime).unwrap_or(u64::MAX),
+            expected: Vec::new(),
+            removal: None,
         }
     }
 }
 
 impl RegisteredValidator {
+    /// Whether future validator sets can contain the validator.
+    pub fn stays(&self) -> bool {
+        matches!(self.status, "active" | "jailed")
+    }
+
+    /// Describes what the validator waits for, one line each.
+    pub fn outlook(&self) -> String {
+        let line = |it: &Expected| format!("validator {} {}\n", self.id, it.describe());
+        let removal = self.removal.iter().map(|removal| format!("{}\n", removal.describe()));
+        self.expected.iter().map(line).chain(removal).collect()
+    }
+
     /// Returns the Unix time at which the stake unlocks, if the validator must wait for it.
     pub fn locked_until(&self) -> Option<u64> {
         Some(self.unlock_time).filter(|time| *time != 0 && self.last_duty_epoch != NO_DUTY)

@@ -141,7 +141,7 @@ fn staying(
     all: &[RegisteredValidator],
     own: Option<u32>,
 ) -> impl Iterator<Item = &RegisteredValidator> {
-    all.iter().filter(move |it| matches!(it.status, "active" | "jailed") && Some(it.id) != own)
+    all.iter().filter(move |it| it.stays() && Some(it.id) != own)
 }
 
 /// Requires the node ID and the endpoint to be those of the configured node, which need not run yet.

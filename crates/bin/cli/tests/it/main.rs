@@ -16,6 +16,7 @@ mod owner;
 mod pool;
 mod public_networks;
 mod recover;
+mod removal;
 mod repair;
 mod safe;
 mod status;

@@ -25,7 +25,9 @@ pub(super) async fn describe(
 ) -> String {
     let Call { to, input, value, .. } = call;
     let known = match contracts {
-        _ if *to == consensus => describe_consensus_call(input),
+        _ if *to == consensus => {
+            describe_consensus_call(input).or_else(|| super::removal::describe(input))
+        }
         Some(it) if to == it.admin.address() => describe_admin_call(it, input).await,
         Some(Administered { bridge: Some(it), .. }) if to == it.bridge.address() => {
             describe_bridge_call(it, input).await

@@ -9,6 +9,7 @@ mod operation;
 mod overview;
 mod parameters;
 mod pending;
+mod removal;
 mod session;
 mod tasks;
 mod timelock;
@@ -20,6 +21,7 @@ pub use self::{
     overview::{Overview, Pending, Setting, overview},
     parameters::{Assignment, date, format_duration},
     pending::{cancel, execute},
+    removal::{cancel_removal, request_removal},
     session::{Outcome, Session},
     tasks::{open_registration, set, set_allowed, set_cap, set_guardian},
 };

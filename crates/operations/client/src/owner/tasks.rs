@@ -53,7 +53,8 @@ pub async fn set_allowed(
     for owner in owners {
         if !allowed && consensus.idOfOwner(owner).call().await? != 0 {
             note(&format!(
-                "{owner} has registered a validator, which this command does not remove"
+                "{owner} has registered a validator, which this command does not remove; use `ande \
+                 owner remove-validator`"
             ));
         }
         changes.push(Change {

@@ -16,6 +16,7 @@ use super::{consent::sign_consent, new_key::NewKey};
 use crate::{
     amount::format_tokens,
     deployment::Deployment,
+    removal::{open_removal, require_removals},
     send::{Call, refused},
     sender::Sender,
     text::note,
@@ -31,7 +32,7 @@ pub enum Duty {
     Claim,
     /// Leave jail.
     Unjail,
-    /// Keep the seat after a halt.
+    /// Keep the seat after a halt, or after the owner's request to remove the validator.
     ConfirmPresence,
 }
 
@@ -52,10 +53,7 @@ impl Owner {
         let id = match duty {
             Duty::Exit | Duty::Claim => self.own().await?,
             // The contract also accepts these calls from the signer.
-            Duty::Unjail | Duty::ConfirmPresence if let Some(id) = self.validator().await? => id,
-            Duty::Unjail | Duty::ConfirmPresence => {
-                find(&self.deployment, &self.address.to_string()).await?
-            }
+            Duty::Unjail | Duty::ConfirmPresence => self.owned_or_signed().await?,
         };
         match duty {
             Duty::Exit => self.send(&AndeConsensus::requestExitCall { id }).await?,
@@ -64,6 +62,21 @@ impl Owner {
             Duty::ConfirmPresence => self.send(&AndeConsensus::confirmPresenceCall { id }).await?,
         };
         Ok(self)
+    }
+
+    /// Approves the owner's open request to remove the validator `who`. The signer can call too.
+    pub async fn approve_removal(&self, who: &str) -> Result<()> {
+        require_removals(&self.deployment).await?;
+        let removed = find(&self.deployment, who).await?;
+        let open = open_removal(&self.deployment).await?.filter(|it| it.validator == removed);
+        let open = open.wrap_err_with(|| {
+            format!(
+                "the chain's owner has no open request to remove validator {removed}; see `ande \
+                 validator list`"
+            )
+        })?;
+        let id = self.owned_or_signed().await?;
+        self.send(&AndeConsensus::approveRemovalCall { id, number: open.number }).await.map(drop)
     }
 
     /// Approves the stake and registers a validator that votes with `voting`, or on a local L1
@@ -251,6 +264,14 @@ impl Owner {
         let Some(id) = self.validator().await? else { return Ok(None) };
         let view = self.deployment.consensus.getValidator(id).call().await.map_err(refused)?;
         Ok(Some(RegisteredValidator::from(&view)))
+    }
+
+    /// Returns the ID of the validator that the account owns, or else of the one that it votes for.
+    async fn owned_or_signed(&self) -> Result<u32> {
+        match self.validator().await? {
+            Some(id) => Ok(id),
+            None => find(&self.deployment, &self.address.to_string()).await,
+        }
     }
 
     /// Returns the ID of the account's validator, or fails if it owns none.

@@ -1,6 +1,7 @@
 //! `ande owner`: the tasks of the account that owns the consensus contract.
 
 mod fork;
+mod removal;
 mod screen;
 
 use alloy::primitives::{Address, B256};
@@ -54,6 +55,8 @@ pub(crate) enum OwnerCommand {
     #[command(after_help = "Example:\n  \
         ande owner disallow 0x7099... --config node.toml --key owner.key")]
     Disallow(Listed),
+    #[command(flatten)]
+    Removal(removal::RemovalCommand),
     /// Let anybody with enough stake register. After the launch this cannot be undone
     #[command(after_help = "Example:\n  \
         ande owner open-registration --config node.toml --key owner.key")]
@@ -211,6 +214,7 @@ impl OwnerCommand {
                 let session = open(&account).await?;
                 apply(set_allowed(&session, &owners, false).await?, session).await
             }
+            Self::Removal(command) => command.run(chain).await,
             Self::OpenRegistration(account) => {
                 let session = open(&account).await?;
                 apply(vec![open_registration(&session).await?], session).await

@@ -50,7 +50,7 @@ impl CreateArgs {
         }
         let term = u64::from(self.term_days) * DAY_SECONDS;
         let pool = create(&operator, self.bond, term, self.commission).await?;
-        let done = Done::new(operator, pool).await?;
+        let done = Done::new(chain, operator, pool).await?;
         if done.dry_run {
             note(&format!("the pool's address will be {pool}"));
         } else if !output.json {

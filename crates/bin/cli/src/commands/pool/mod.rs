@@ -178,7 +178,7 @@ impl PoolCommand {
                 resume(&target, chain, &checks, &AndePool::confirmPresenceCall).await?
             }
         };
-        finish(session, Vec::new(), output).await
+        finish(chain, session, Vec::new(), output).await
     }
 }
 

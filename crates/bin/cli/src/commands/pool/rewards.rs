@@ -27,7 +27,7 @@ impl CollectArgs {
     pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let session = self.target.open(chain).await?;
         let paid = collect(&session, self.rewards, &self.tokens, self.first_program).await?;
-        finish(session, paid, output).await
+        finish(chain, session, paid, output).await
     }
 }
 
@@ -47,6 +47,6 @@ impl RedeemArgs {
     pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let session = self.target.open(chain).await?;
         let paid = session.redeem(&self.tokens, self.to).await?;
-        finish(session, paid, output).await
+        finish(chain, session, paid, output).await
     }
 }

@@ -4,6 +4,7 @@ use alloy::primitives::Address;
 use ande_client::{
     address::parse_address,
     amount::format_tokens,
+    forecast::Expected,
     pool::{Payment, Pool, Session},
     sender::Step,
     text::note,
@@ -14,7 +15,8 @@ use eyre::Result;
 use serde::Serialize;
 
 use crate::{
-    commands::validator::args::OwnerKey, deployment::ChainArgs, output::Output, sender::describe,
+    commands::validator::args::OwnerKey, deployment::ChainArgs, forecast::annotate, output::Output,
+    sender::describe,
 };
 
 /// Selects a pool and the account that calls it.
@@ -36,6 +38,8 @@ pub(super) struct Done {
     validator: Option<u32>,
     /// The payments to the account for `redeem`, and to the pool for `collect`.
     paid: Vec<Paid>,
+    /// What the pool's validator waits for.
+    expected: Vec<Expected>,
     outlook: Option<String>,
     steps: Vec<Step>,
 }
@@ -55,19 +59,24 @@ impl Target {
     }
 }
 
-pub(super) async fn finish(session: Session, paid: Vec<Payment>, output: Output) -> Result<()> {
+pub(super) async fn finish(
+    chain: &ChainArgs,
+    session: Session,
+    paid: Vec<Payment>,
+    output: Output,
+) -> Result<()> {
     let paid = paid.into_iter().map(|Payment { token, amount }| Paid {
         token,
         amount: amount.to_string(),
         tokens: (token == session.pool.token).then(|| format_tokens(amount)),
     });
-    Done { paid: paid.collect(), ..Done::new(session.owner, session.pool.address()).await? }
+    Done { paid: paid.collect(), ..Done::new(chain, session.owner, session.pool.address()).await? }
         .show(output)
 }
 
 impl Done {
     /// Ends the sender's calls, and reads the pool's new state if they were sent.
-    pub(super) async fn new(owner: Owner, pool: Address) -> Result<Self> {
+    pub(super) async fn new(chain: &ChainArgs, owner: Owner, pool: Address) -> Result<Self> {
         let dry_run = !owner.sender.sends();
         let mut state = None;
         if !dry_run {
@@ -75,11 +84,17 @@ impl Done {
             let read = Pool::read(&owner.deployment, pool).await;
             state = read.inspect_err(|error| note(&format!("cannot read the pool: {error}"))).ok();
         }
+        let mut expected = Vec::new();
+        if let Some(validator) = state.as_mut().and_then(|it| it.validator.as_mut()) {
+            annotate(chain, &owner.deployment, std::slice::from_mut(validator)).await;
+            expected.clone_from(&validator.expected);
+        }
         Ok(Self {
             dry_run,
             pool,
             validator: state.as_ref().and_then(|it| Some(it.validator.as_ref()?.id)),
             paid: Vec::new(),
+            expected,
             outlook: state.as_ref().map(Pool::outlook),
             steps: owner.sender.finish().await?,
         })
@@ -92,6 +107,9 @@ impl Done {
                 Some(tokens) => format!("paid {tokens} stake tokens\n"),
                 None => format!("paid {} base units of {}\n", paid.amount, paid.token),
             }));
+            text.extend(
+                done.expected.iter().map(|it| format!("the validator {}\n", it.describe())),
+            );
             text.extend(done.outlook.iter().map(|outlook| format!("{outlook}\n")));
             text
         })

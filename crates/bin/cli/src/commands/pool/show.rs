@@ -14,7 +14,7 @@ use eyre::Result;
 use serde::Serialize;
 
 use super::create::{DAY_SECONDS, PERCENT_DECIMALS};
-use crate::{deployment::ChainArgs, output::Output};
+use crate::{deployment::ChainArgs, forecast::annotate, output::Output};
 
 #[derive(Debug, Args)]
 pub(crate) struct ShowArgs {
@@ -56,7 +56,9 @@ struct Holding {
 
 impl ShowArgs {
     pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
-        let pool = Pool::read(&chain.open().await?, self.pool).await?;
+        let deployment = chain.open().await?;
+        let mut pool = Pool::read(&deployment, self.pool).await?;
+        annotate(chain, &deployment, pool.validator.as_mut_slice()).await;
         let contract = &pool.contract;
         let token = AndeToken::new(pool.token, contract.provider());
         let report = Report {
@@ -121,6 +123,7 @@ impl Report {
             rows.extend(redeemable.iter().map(|tokens| ("redeemable", format!("{tokens} tokens"))));
         }
         let rows: String = rows.iter().map(|(name, value)| format!("{name:12}{value}\n")).collect();
-        format!("{rows}{}\n", self.outlook)
+        let dates = self.validator.as_ref().map(RegisteredValidator::outlook).unwrap_or_default();
+        format!("{rows}{dates}{}\n", self.outlook)
     }
 }

@@ -10,9 +10,11 @@ use alloy::primitives::{Address, U256};
 use ande_client::{
     address::parse_address,
     amount::parse_tokens,
+    forecast::{Event, Expected},
+    removal::open_removal,
     sender::Step,
     text::note,
-    validator::Duty,
+    validator::{Duty, Owner},
     validators::{RegisteredValidator, list},
     voting_key,
 };
@@ -25,7 +27,7 @@ use self::{
     show::{ShowArgs, rows},
     sweep::SweepArgs,
 };
-use crate::{deployment::ChainArgs, output::Output, sender::describe};
+use crate::{deployment::ChainArgs, forecast::annotate, output::Output, sender::describe};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ValidatorCommand {
@@ -93,15 +95,26 @@ pub(crate) enum ValidatorCommand {
         #[command(flatten)]
         checks: CheckArgs,
     },
-    /// After a halt, confirm that the validator is online so that it keeps its seat
+    /// Confirm that the validator is online so that it keeps its seat
     ///
-    /// Do this within 14 days of the halt, even if the chain was relaunched meanwhile. A running
-    /// node does it automatically.
+    /// Do this within 14 days of a halt, even if the chain was relaunched meanwhile, and within a
+    /// day of the owner's request to remove the validator. A running node does it automatically.
     ConfirmPresence {
         #[command(flatten)]
         key: OwnerKey,
         #[command(flatten)]
         checks: CheckArgs,
+    },
+    /// Approve the owner's request to remove another validator; this cannot be undone
+    ///
+    /// Either the owner key or the signer key can send it.
+    #[command(after_help = "Example:\n  \
+        ande validator approve-removal 4 --config node.toml --keystore owner.json")]
+    ApproveRemoval {
+        #[command(flatten)]
+        key: OwnerKey,
+        /// The validator to remove: its ID, or the address of its signer or owner
+        who: String,
     },
     /// Rotate the signer (voting key); allowed once per epoch
     ///
@@ -168,14 +181,23 @@ struct Done {
     leaves: Option<String>,
     /// Set after a key rotation.
     new_key_from_epoch: Option<u64>,
+    /// What the validator waits for. After a dry run, it assumes that the calls are sent now.
+    expected: Vec<Expected>,
     steps: Vec<Step>,
 }
 
 impl ValidatorCommand {
     pub(crate) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let mut new_key_from_epoch = None;
+        let event = self.event();
         let owner = match self {
-            Self::List => return output.show(&list(&chain.open().await?).await?, |all| rows(all)),
+            Self::List => {
+                let deployment = chain.open().await?;
+                let mut all = list(&deployment).await?;
+                annotate(chain, &deployment, &mut all).await;
+                let outlooks: String = all.iter().map(RegisteredValidator::outlook).collect();
+                return output.show(&all, |all| rows(all) + &outlooks);
+            }
             Self::Show(args) => return args.run(chain, output).await,
             Self::Sweep(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {
@@ -208,14 +230,22 @@ impl ValidatorCommand {
                 checks.read(chain)?.exiting(&owner).await?;
                 owner.duty(Duty::Exit).await?
             }
-            Self::Claim { key } => key.open(chain).await?.duty(Duty::Claim).await?,
+            Self::Claim { key } => timed_duty(chain, &key, Duty::Claim).await?,
             Self::Unjail { key, checks } => {
                 checks.read(chain)?.returning().await?;
-                key.open(chain).await?.duty(Duty::Unjail).await?
+                timed_duty(chain, &key, Duty::Unjail).await?
             }
             Self::ConfirmPresence { key, checks } => {
                 checks.read(chain)?.returning().await?;
                 key.open(chain).await?.duty(Duty::ConfirmPresence).await?
+            }
+            Self::ApproveRemoval { key, who } => {
+                let owner = key.open(chain).await?;
+                owner.approve_removal(&who).await?;
+                if let Ok(Some(removal)) = open_removal(&owner.deployment).await {
+                    note(&removal.describe());
+                }
+                owner
             }
             Self::RotateSigner { key, new_key } => {
                 let owner = key.open(chain).await?;
@@ -242,22 +272,53 @@ impl ValidatorCommand {
             }
         };
         // Show the sent transactions even if this read fails, or the user would send them again.
-        let registered = owner.registered().await.unwrap_or_else(|error| {
+        let mut registered = owner.registered().await.unwrap_or_else(|error| {
             note(&format!("cannot read the validator's current state: {error}"));
             None
         });
         let leaves = registered.as_ref().and_then(RegisteredValidator::leaving);
-        let validator = registered.map(|validator| validator.id);
+        let forecast = annotate(chain, &owner.deployment, registered.as_mut_slice()).await;
+        let (validator, expected) = registered.map(|it| (it.id, it.expected)).unzip();
+        let (mut expected, dry_run) = (expected.unwrap_or_default(), !owner.sender.sends());
+        // A validator's record shows neither a planned call nor a pending weight.
+        let unrecorded = event.filter(|event| dry_run || *event == Event::ChangesWeight);
+        expected.extend(forecast.zip(unrecorded).map(|(it, event)| it.if_sent_now(event)));
+        // The output of a dry run has only commands, which a shell can run.
+        for it in expected.iter().filter(|_| dry_run) {
+            note(&format!("if this is sent now, the validator {}", it.describe()));
+        }
         let done = Done {
-            dry_run: !owner.sender.sends(),
+            dry_run,
             owner: owner.address,
             validator,
             leaves,
             new_key_from_epoch,
+            expected,
             steps: owner.sender.finish().await?,
         };
         output.show(&done, Done::lines)
     }
+
+    /// Returns the change that the command makes to the next frozen validator set.
+    const fn event(&self) -> Option<Event> {
+        match self {
+            Self::Register { .. } => Some(Event::Joins),
+            Self::TopUp { .. } => Some(Event::ChangesWeight),
+            Self::Exit { .. } => Some(Event::Leaves),
+            Self::Unjail { .. } => Some(Event::ProposesAgain),
+            Self::RotateSigner { .. } => Some(Event::ChangesKey),
+            _ => None,
+        }
+    }
+}
+
+/// Makes a call that the contract rejects until some time, and notes that time if the call fails.
+async fn timed_duty(chain: &ChainArgs, key: &OwnerKey, duty: Duty) -> Result<Owner> {
+    let owner = key.open(chain).await?;
+    let mut registered = owner.registered().await?;
+    annotate(chain, &owner.deployment, registered.as_mut_slice()).await;
+    let outlook = registered.map(|it| it.outlook()).unwrap_or_default();
+    owner.duty(duty).await.inspect_err(|_| outlook.lines().for_each(note))
 }
 
 impl Done {
@@ -273,6 +334,8 @@ impl Done {
             )
         }));
         text.extend(self.leaves.iter().map(|words| format!("it leaves {words}\n")));
+        let expected = self.expected.iter().filter(|_| !self.dry_run);
+        text.extend(expected.map(|it| format!("it {}\n", it.describe())));
         text
     }
 }

@@ -14,7 +14,8 @@ use eyre::Result;
 use serde::Serialize;
 
 use crate::{
-    commands::fees::validator_lines, deployment::ChainArgs, nodes::NodeArgs, output::Output,
+    commands::fees::validator_lines, deployment::ChainArgs, forecast::annotate, nodes::NodeArgs,
+    output::Output,
 };
 
 #[derive(Debug, Args)]
@@ -43,8 +44,11 @@ impl ShowArgs {
             note(&format!("cannot show the validator's income and spending: {error:#}"));
             None
         });
-        output.show(&Shown { registered: RegisteredValidator::from(&view), fees }, |shown| {
-            lines(&shown.registered) + &shown.fees.as_ref().map(validator_lines).unwrap_or_default()
+        let mut registered = RegisteredValidator::from(&view);
+        annotate(chain, &deployment, std::slice::from_mut(&mut registered)).await;
+        output.show(&Shown { registered, fees }, |Shown { registered, fees }| {
+            let fees = fees.as_ref().map(validator_lines).unwrap_or_default();
+            lines(registered) + &fees + &registered.outlook()
         })
     }
 

@@ -54,6 +54,8 @@ const ELSEWHERE: &[&str] = &[
     "docs/operators/kubernetes.md",
     // The `owner` tests of `ande-cli`
     "docs/chain-owners/owner-tasks.md",
+    // The `removal` test of `ande-cli`
+    "docs/chain-owners/replace-a-validator.md",
     // The `repair` and `recover` tests of `ande-cli`
     "docs/chain-owners/repair.md",
     "docs/chain-owners/halt-and-relaunch.md",
