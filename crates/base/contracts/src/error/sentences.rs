@@ -98,6 +98,14 @@ contract_errors! {
     AlreadyLockedIn(string name as quoted) => "the fork {name} is already locked in";
     AlreadySignalled(address signer) => "{signer} has already signalled that it is ready";
     NothingAnnounced() => "no fork is announced";
+    AnnouncementOpen(string name as quoted) => "the announcement {name} is open; wait until it is locked in, or run `ande owner cancel-fork`";
+    TooManyChanges() => "this AndeForks contract holds no further change of parameters; deploy a new one";
+
+    // Removals
+    NotRemovable(uint32 id) => "validator {id} cannot be removed, because it has no seat in the next validator set or registration is not permissioned";
+    RemovalNotOpen() => "the request to remove a validator is not open; see `ande validator list`";
+    RemovalNotReady(uint32 id) => "the removal of validator {id} is not ready; see `ande validator show {id}`";
+    SuccessorNeeded() => "only the registration of a successor can complete this removal, because the request names one or fewer than minValidators would remain";
 
     // The bridge
     BadMessage() => "the bridge message is invalid: check its recipient, amount and payload";
