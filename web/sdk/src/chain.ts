@@ -30,7 +30,7 @@ type L1Contracts = Readonly<Record<string, Address | undefined>>
 export type AndeChainConfig = {
   id: number
   name?: string
-  /** Milliseconds between blocks under load. */
+  /** Milliseconds between blocks under load. It only paces polling and estimates of waiting times. */
   blockTime: number
   rpcUrl: string
   webSocketUrl?: string

@@ -114,6 +114,7 @@ beforeAll(async () => {
     l1_deployment_block: 0,
     contracts: { consensus, coordinator, stake_token: token, bridge, rewards, sponsor },
     settings: { block_time_ms: chain.blockTime },
+    genesis: { config: { chainId: l2_chain_id, pragueTime: 0, osakaTime: 0 } },
   }
   writeFileSync(join(app, 'network.json'), JSON.stringify(network))
   cpSync(join(devnet.dir, 'devnet.json'), join(app, 'devnet.json'))

@@ -25,7 +25,8 @@ const FAILED = -32000
 export interface CallEnvironment {
   state: State
   chainId: bigint
-  fork: Fork | undefined
+  /** The fork of the block if it is Prague or later, or nothing if that is unknown. */
+  fork(): Promise<Fork | undefined>
   blockHash(height: bigint): Promise<Hash>
 }
 
@@ -104,18 +105,18 @@ export async function executeCall(
   call: CallParams,
   environment: CallEnvironment,
 ): Promise<Hex | RpcRequestError> {
-  const { state, fork } = environment
+  const { state } = environment
   const loader = new Loader()
   const under = (hardfork: Fork | 'cancun') => run(call, environment, hardfork, loader)
   // Only headers from Prague on have a `requestsHash`. No header tells Osaka from Prague.
-  const hardfork = state.header.requestsHash ? fork : 'cancun'
+  const hardfork = state.header.requestsHash ? await environment.fork() : 'cancun'
   const { data, failure } = await under(hardfork ?? 'osaka')
   if (!hardfork) {
     const prague = await under('prague')
     if (prague.data !== data || prague.failure !== failure) {
       throw new UnverifiableRequestError(
         'eth_call',
-        'a call whose result differs between Prague and Osaka, unless the option fork is set',
+        'a call whose result differs between Prague and Osaka, unless the option network or fork is set',
       )
     }
   }

@@ -23,21 +23,24 @@ export interface ProvenBlock {
   timestampMs?: bigint
 }
 
+/** The maximum age in milliseconds of a head with this timestamp, at the time `nowMs`. */
+export type MaxHeadAge = (view: L1View, timestampMs: number, nowMs: number) => Promise<number>
+
 export class CertifiedChain {
   readonly #rpc: parse.Rpc
   readonly #l1: L1Reader
   readonly #chainId: bigint
-  readonly #maxHeadAgeMs: number
+  readonly #maxHeadAge: MaxHeadAge
   readonly #certified = new Cache<void>(CACHED_HEADERS)
   readonly #settled = new Cache<ConsensusHeader>(CACHED_HEADERS)
   /** The highest verified block. A new era can lower the head, so each era starts afresh. */
   #highest = { era: 0, height: 0n }
 
-  constructor(rpc: parse.Rpc, l1: L1Reader, chainId: number, maxHeadAgeMs: number) {
+  constructor(rpc: parse.Rpc, l1: L1Reader, chainId: number, maxHeadAge: MaxHeadAge) {
     this.#rpc = rpc
     this.#l1 = l1
     this.#chainId = BigInt(chainId)
-    this.#maxHeadAgeMs = maxHeadAgeMs
+    this.#maxHeadAge = maxHeadAge
   }
 
   /** The final state of L1, which must be that of the configured chain. */
@@ -96,10 +99,11 @@ export class CertifiedChain {
     }
     await this.#verify(view, certificate)
     const ageMs = receivedAt - Number(header.timestampMs)
-    if (Math.abs(ageMs) > this.#maxHeadAgeMs) {
+    const maxAgeMs = await this.#maxHeadAge(view, Number(header.timestampMs), receivedAt)
+    if (Math.abs(ageMs) > maxAgeMs) {
       throw new VerificationError(
         'stale',
-        `The RPC's head ${header.height} is ${Math.abs(ageMs)} ms ${ageMs > 0 ? 'old' : 'in the future'}, and maxHeadAgeMs is ${this.#maxHeadAgeMs}.`,
+        `The RPC's head ${header.height} is ${Math.abs(ageMs)} ms ${ageMs > 0 ? 'old' : 'in the future'}, and maxHeadAgeMs is ${maxAgeMs}.`,
         'Check your clock and try another RPC endpoint. If the chain has stalled, read at the block tag "finalized".',
       )
     }

@@ -1,14 +1,16 @@
-/** Reads the consensus contract. Everything that the light client trusts comes from here. */
+/** Reads the contracts on L1. Everything that the light client trusts comes from here. */
 import {
   type Address,
   type Client,
   ContractFunctionZeroDataError,
   type Hash,
+  type Hex,
   getAbiItem,
   zeroHash,
 } from 'viem'
 import { getBlock, getLogs, readContract } from 'viem/actions'
-import { consensusAbi, sequencerCoordinatorAbi } from '../generated/abis.js'
+import { isRevert } from '../errors.js'
+import { consensusAbi, forksAbi, sequencerCoordinatorAbi } from '../generated/abis.js'
 import { Cache } from './cache.js'
 import type { ConsensusHeader, ValidatorSet } from './certificate.js'
 import { LightClientConfigError } from './errors.js'
@@ -36,6 +38,13 @@ export interface L1View {
   tip: { batchIndex: bigint; endHeight: bigint }
 }
 
+/** What `AndeForks` has locked in. Times and the notice are in seconds. */
+export interface LockedIn {
+  notice: bigint
+  forks: readonly { name: string; time: bigint }[]
+  changes: { time: bigint; settings: readonly { key: Hex; value: bigint }[] }[]
+}
+
 export class L1Reader {
   readonly #client: Client
   readonly #consensus: { address: Address; abi: typeof consensusAbi }
@@ -44,6 +53,7 @@ export class L1Reader {
   readonly #sets = new Cache<ValidatorSet>(CACHED_EPOCHS)
   readonly #closings = new Cache<bigint>(CACHED_EPOCHS)
   readonly #proposers = new Cache<Address>(CACHED_PROPOSERS)
+  readonly #lockedIn = new Cache<LockedIn>(2)
   #final: { view: L1View; readAt: number } | undefined
 
   constructor(client: Client, consensus: Address, finality: L1Finality = 'finalized') {
@@ -143,6 +153,39 @@ export class L1Reader {
     })
     const hashes = await Promise.all(changes.map(({ args }) => read(args.coordinator)))
     return hashes.find((candidate) => candidate !== zeroHash) ?? zeroHash
+  }
+
+  /** The hard forks and the changes of parameters that the fork contract has locked in. */
+  lockedIn({ blockNumber }: L1View, address: Address): Promise<LockedIn> {
+    return this.#lockedIn.get(`${blockNumber}:${address}`, async () => {
+      const call = { address, abi: forksAbi, blockNumber }
+      const state = await readContract(this.#client, { ...call, functionName: 'state' }).catch(
+        (error: Error) => {
+          if (!(error.cause instanceof ContractFunctionZeroDataError)) throw error
+        },
+      )
+      if (!state || lower(state.consensus) !== lower(this.#consensus.address)) {
+        throw new LightClientConfigError(
+          `L1 has no fork contract of this chain at ${address} in block ${blockNumber}. Check the option network, or wait until the deployment is final.`,
+        )
+      }
+      const changes: LockedIn['changes'] = []
+      for (;;) {
+        const [count, page] = await readContract(this.#client, {
+          ...call,
+          functionName: 'parameterChanges',
+          args: [BigInt(changes.length)],
+        }).catch((error: Error) => {
+          // The contract of earlier releases schedules only hard forks.
+          if (changes.length === 0 && isRevert(error)) return [0n, []] as const
+          throw error
+        })
+        changes.push(...page)
+        if (page.length === 0 || changes.length >= count) {
+          return { notice: state.notice, forks: state.lockedIn, changes }
+        }
+      }
+    })
   }
 
   async #finalBlock(): Promise<{ number: bigint; hash: Hash; timestamp: bigint }> {

@@ -3,6 +3,7 @@ import { type Hash, keccak256, numberToHex } from 'viem'
 import { Blocks } from './blocks.js'
 import type { BlockReference, CertifiedChain, ProvenBlock } from './chain.js'
 import { LightClientConfigError, UnverifiableRequestError, VerificationError } from './errors.js'
+import type { L1View } from './l1.js'
 import { type Fork, blockParam, callParam, param } from './params.js'
 import * as parse from './parse.js'
 import { State } from './state.js'
@@ -17,7 +18,7 @@ export function verifiedMethods(
   rpc: parse.Rpc,
   chain: CertifiedChain,
   retry: Retry,
-  fork: Fork | undefined,
+  forkAt: (view: L1View, time: number) => Promise<Fork | undefined>,
 ): Map<string, Method> {
   const blocks = new Blocks(rpc)
   const address = (value: unknown) => param(parse.address, value, 'address')
@@ -95,9 +96,10 @@ export function verifiedMethods(
       const { executeCall } = await import('./call.js')
       const blockHash = async (height: bigint) => (await chain.get({ height })).executionHash
       const outcome = await Promise.all([stateAt(reference), chain.view()])
-        .then(([state, { l2ChainId: chainId }]) =>
-          executeCall(call, { state, chainId, fork, blockHash }),
-        )
+        .then(([state, view]) => {
+          const fork = () => forkAt(view, Number(state.header.timestamp))
+          return executeCall(call, { state, chainId: view.l2ChainId, fork, blockHash })
+        })
         .catch(throwWithoutRpcText)
       if (outcome instanceof Error) throw outcome
       return outcome

@@ -214,17 +214,22 @@ describe('the validator set', () => {
 
 describe('the head', () => {
   it('rejects a replayed head that is older than three heartbeats', async () => {
-    const atAge = (ageMs: number, heartbeatMs?: number) => {
+    const atAge = (ageMs: number, heartbeatMs?: number, network?: unknown) => {
       const ande_getCertificate = (head: Json) => {
         vi.spyOn(Date, 'now').mockReturnValue(head.header.timestampMs + ageMs)
         return head
       }
-      return outcome(lightClient(devnet, { ande_getCertificate }, { heartbeatMs }).getBlockNumber())
+      const client = lightClient(devnet, { ande_getCertificate }, { heartbeatMs, network })
+      return outcome(client.getBlockNumber())
     }
     expect(await atAge(30_000)).toBe('accepted')
     expect(await atAge(30_001)).toMatch(/^stale.*30001 ms old/)
     expect(await atAge(30_001, 20_000)).toBe('accepted')
     expect(await atAge(-30_001)).toMatch(/^stale.*in the future/)
+    const parameters = [{ time: 1, heartbeatMs: 20_000 }]
+    const network = { genesis: { config: { chainId: devnet.chain.id, parameters } } }
+    expect(await atAge(60_000, undefined, network)).toBe('accepted')
+    expect(await atAge(60_001, undefined, network)).toMatch(/^stale/)
   })
 
   it('rejects a replayed head below one that it has seen', async () => {

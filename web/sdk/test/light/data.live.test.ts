@@ -189,6 +189,16 @@ describe('behind an honest node', () => {
     expect(await under('prague')).toBe('0x00')
     await expect(under('osaka')).rejects.toThrow(RpcRequestError)
     await expect(under()).rejects.toThrow('differs between Prague and Osaka')
+    const scheduled = (osakaTime: number, fork?: Fork) => {
+      const network = {
+        genesis: { config: { chainId: devnet.chain.id, pragueTime: 0, osakaTime } },
+      }
+      return raw(lightClient(devnet, {}, { network, fork }), 'eth_call', call, block)
+    }
+    const time = Number((await devnet.l2.getBlock({ blockNumber: BigInt(block) })).timestamp)
+    expect(await scheduled(time + 1)).toBe('0x00')
+    await expect(scheduled(time)).rejects.toThrow(RpcRequestError)
+    expect(await scheduled(time, 'prague')).toBe('0x00')
   })
 
   it('rejects requests that it cannot verify, unless they are allowed', async () => {
