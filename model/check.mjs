@@ -37,6 +37,15 @@ const MODELS = {
       { module: 'end_counts_from_recording', breaks: 'staleBatchesPostponeNothing', quick: true },
     ],
   },
+  parameters: {
+    traces: 30,
+    steps: 80,
+    faults: [
+      { module: 'no_horizon', breaks: 'blocksHaveFinalRules', quick: true },
+      { module: 'lock_in_without_notice', breaks: 'blocksHaveFinalRules' },
+      { module: 'reads_latest_l1_block', breaks: 'blocksHaveFinalRules' },
+    ],
+  },
   signing: {
     traces: 15,
     steps: 30,

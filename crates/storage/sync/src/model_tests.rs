@@ -1,6 +1,7 @@
 //! Replays the traces of `model/fallback.qnt` on a real data directory, with the functions that a
 //! node calls at start-up.
 
+mod parameters;
 #[path = "../../../../model/traces.rs"]
 mod traces;
 
