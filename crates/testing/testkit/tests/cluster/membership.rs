@@ -3,6 +3,7 @@
 mod coalition;
 mod downtime;
 mod exits;
+mod replacement;
 mod rotation;
 
 use std::{collections::BTreeSet, time::Duration};
