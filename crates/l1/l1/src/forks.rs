@@ -32,7 +32,8 @@ pub struct ContractForks {
     /// The settings of the announcement with their earliest time. A hard fork has none.
     #[serde(default)]
     pub announced_change: ParameterChange,
-    /// The earliest time that a later L1 block can lock in.
+    /// The earliest time that a later L1 block can lock in. `None` if the contract schedules only
+    /// hard forks.
     #[serde(default)]
     pub horizon: Option<u64>,
 }
@@ -97,19 +98,21 @@ impl ForkContract {
         let mut changes =
             if known.address == self.address { known.changes.clone() } else { Vec::new() };
         let announced_change = loop {
-            let read = parameter_changes(client, self.address, changes.len(), block.hash).await?;
+            let read =
+                parameter_changes(client, self.address, changes.len(), block.hash.into()).await?;
+            let Some(read) = read else { break None };
             let is_last =
                 read.page.is_empty() || read.count <= U256::from(changes.len() + read.page.len());
             changes.extend(read.page.iter().map(|it| parameter_change(it.time, &it.settings)));
             if is_last {
-                break parameter_change(announced.earliest, &read.announced);
+                break Some(parameter_change(announced.earliest, &read.announced));
             }
         };
         Ok(ContractForks {
             address: self.address,
             changes,
-            announced_change,
-            horizon: Some(horizon),
+            horizon: announced_change.is_some().then_some(horizon),
+            announced_change: announced_change.unwrap_or_default(),
             block: block.number,
             locked_in: state.lockedIn.into_iter().map(|fork| (fork.name, fork.time)).collect(),
             announced: Some(announced).filter(|announced| !announced.name.is_empty()),

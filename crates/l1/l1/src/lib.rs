@@ -111,7 +111,7 @@ pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
 pub use client::L1Client;
 pub use compat::{
-    BridgeCapabilities, ConsensusCapabilities, LimitedBridge, has_parameters, recovery_end,
+    BridgeCapabilities, ConsensusCapabilities, LimitedBridge, recovery_end,
     token_bridge_queues_debts, trace_submissions,
 };
 pub use config::{Finality, L1Config};

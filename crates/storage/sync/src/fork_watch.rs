@@ -49,8 +49,10 @@ pub async fn follow_fork_contract(
         tokio::time::sleep(pause.min(INTERVAL)).await;
         let final_block = l1.borrow().final_block;
         let soon = now_ms() / 1_000 + 2 * pause.as_secs();
-        let is_urgent =
-            forks.read.announced.is_some() || forks.read.horizon.is_none_or(|it| it <= soon);
+        let read = &forks.read;
+        let is_urgent = read.block == 0
+            || read.announced.is_some()
+            || read.horizon.is_some_and(|it| it <= soon);
         let is_due = tried_at.elapsed() >= pause || is_urgent && final_block > tried;
         if !is_due || final_block <= forks.read.block {
             continue;

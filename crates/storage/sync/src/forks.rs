@@ -147,7 +147,7 @@ impl Forks {
         let announced = self.read.announced.as_ref();
         let announced =
             announced.map(|it| Announcement { fork: it.name.clone(), earliest: it.earliest });
-        // A response that an earlier release has stored has only the announcement's time.
+        // Without parameters, the contract holds blocks back only while a fork is announced.
         let horizon = self.read.horizon.or(announced.as_ref().map(|it| it.earliest));
         let mut outlook = ForkOutlook::new(self.schedule(), announced, head, voters, |weight| {
             set.is_some_and(|set| set.quorum.is_reached(weight, set.committee.total_weight()))

@@ -2,38 +2,30 @@
 
 use alloy::{
     eips::BlockId,
-    primitives::{Address, B256, U256},
+    primitives::{Address, U256},
+    sol_types::SolCall as _,
 };
 use ande_contracts::AndeForks::{parameterChangesCall, parameterChangesReturn};
 
 use crate::{L1Client, L1Error};
 
-/// Reads a page of the changes of parameters at a block. A contract without the function has none.
+/// Reads a page of the changes of parameters. Returns `None` if the contract lacks the function.
 pub(crate) async fn parameter_changes(
     client: &L1Client,
     contract: Address,
     from: usize,
-    block: B256,
-) -> Result<parameterChangesReturn, L1Error> {
-    let call = parameterChangesCall { from: U256::from(from) };
-    match client.call(contract, &call, BlockId::hash(block)).await {
-        Err(L1Error::Reverted(_)) if from == 0 => Ok(parameterChangesReturn {
-            count: U256::ZERO,
-            page: Vec::new(),
-            announced: Vec::new(),
-        }),
-        read => read,
+    block: BlockId,
+) -> Result<Option<parameterChangesReturn>, L1Error> {
+    let read = client.call(contract, &parameterChangesCall { from: U256::from(from) }, block).await;
+    // An endpoint's false report of a revert must not hide changes, so the code decides.
+    if let Err(L1Error::Reverted(_)) = read
+        && !client.code_at(contract, block).await?.array_windows().any(is_selector)
+    {
+        return Ok(None);
     }
+    read.map(Some)
 }
 
-/// Returns whether the `AndeForks` at this address can schedule changes of parameters.
-///
-/// # Errors
-/// L1 cannot be read.
-pub async fn has_parameters(client: &L1Client, contract: Address) -> Result<bool, L1Error> {
-    let call = parameterChangesCall { from: U256::MAX };
-    match client.call(contract, &call, BlockId::latest()).await {
-        Err(L1Error::Reverted(_)) => Ok(false),
-        read => read.map(|_| true),
-    }
+fn is_selector(bytes: &[u8; 4]) -> bool {
+    *bytes == parameterChangesCall::SELECTOR
 }

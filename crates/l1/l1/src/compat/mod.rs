@@ -20,5 +20,4 @@ pub use bridge::{BridgeCapabilities, LimitedBridge, token_bridge_queues_debts};
 pub use consensus::ConsensusCapabilities;
 pub(crate) use consensus::check_version;
 pub use coordinator::{recovery_end, trace_submissions};
-pub use forks::has_parameters;
 pub(crate) use forks::parameter_changes;

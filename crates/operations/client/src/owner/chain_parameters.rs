@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use alloy::primitives::Address;
 use ande_config::Adjustable;
 use ande_contracts::AndeForks::{self, Setting, announceParametersCall};
 use ande_execution::EvmGenesis;
-use ande_l1::{ContractForks, Finality, ForkContract, Timing, check_timing, has_parameters};
+use ande_l1::{ContractForks, Finality, ForkContract, Timing, check_timing};
 use ande_primitives::forks::{Parameter, ParameterChange, ParameterSchedule, ParameterValues};
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
@@ -161,8 +160,13 @@ pub(super) async fn announce(
 ) -> Result<Change> {
     let launched = launched.wrap_err("the chain's parameters need --network or --config")?;
     let deployment = &session.deployment;
-    let address = contract_of(deployment, &launched.genesis).await?;
     let chain = ChainParameters::read(deployment, launched).await?;
+    let address = chain.read.address;
+    ensure!(
+        chain.read.horizon.is_some(),
+        "the genesis names no AndeForks contract that schedules parameters; deploy one as \
+         docs/chain-owners/parameters.md describes"
+    );
     let settings = named.iter().map(|(parameter, value)| Setting { key: parameter.key(), value });
     let call = announceParametersCall { settings: settings.collect(), time: at.unwrap_or(0) };
     let change = |is_in_effect| Change { call: Call::new(address, &call), is_in_effect };
@@ -195,17 +199,4 @@ pub(super) async fn announce(
 
 fn describe_open(name: &str, change: &ParameterChange) -> String {
     if change.settings.is_empty() { crate::text::plain(name) } else { change.describe().join(", ") }
-}
-
-/// Returns the address of the chain's `AndeForks`, if it can schedule parameters.
-async fn contract_of(deployment: &Deployment, genesis: &EvmGenesis) -> Result<Address> {
-    const REMEDY: &str = "deploy a new one as docs/chain-owners/parameters.md describes";
-    let address = genesis.fork_contract();
-    let address =
-        address.wrap_err_with(|| format!("the genesis names no AndeForks contract; {REMEDY}"))?;
-    ensure!(
-        has_parameters(&deployment.client().await?, address).await?,
-        "the AndeForks at {address} schedules only hard forks; {REMEDY}"
-    );
-    Ok(address)
 }

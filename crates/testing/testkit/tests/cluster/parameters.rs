@@ -78,7 +78,7 @@ async fn every_node_switches_at_one_block_without_a_restart_or_a_new_file() -> R
                 wait_status(cluster, node, "/chain/block_time_ms", |it| *it == BLOCK_TIME_MS)
                     .await?;
                 let floor = users::floor(&cluster.rpc(node)?).await?;
-ensure!((MIN_FEE..MIN_FEE * 11 / 10).contains(&floor), "the floor is {floor}");
+                ensure!((MIN_FEE..MIN_FEE * 11 / 10).contains(&floor), "the floor is {floor}");
             }
             ensure!(processes(cluster) == running, "a node has restarted");
             let report = load.finish().await?.all_taken()?;

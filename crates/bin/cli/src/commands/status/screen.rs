@@ -78,7 +78,9 @@ fn chain(best: &NodeStatus) -> String {
 
 /// Nodes compare an entry of a list in the genesis file like a fork, under a name with its hash.
 fn readiness(upgrade: &Upgrade) -> String {
-    let Some(list) = ChangeList::from_name(&upgrade.fork) else { return upgrade.to_string() };
+    // A change of parameters is shown by its values, if the node has it.
+    let list = ChangeList::from_name(&upgrade.fork).filter(|list| *list != ChangeList::Parameters);
+    let Some(list) = list else { return upgrade.to_string() };
     let fork = format!("the entry of config.{} ({})", list.key(), upgrade.fork);
     Upgrade { fork, ..upgrade.clone() }.to_string()
 }
