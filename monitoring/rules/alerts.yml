@@ -182,12 +182,12 @@ groups:
     rules:
       - alert: AndeForkNotReady
         expr: "min by (validator) (ande_fork_unready_timestamp_seconds > 0) - time() < 7 * 86400"
-        for: 0s
+        for: 15s
         labels:
           severity: ticket
         annotations:
           summary: "{{ $labels.validator }} is not ready for a hard fork that activates within a week"
-          description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of fees or of the gas limit counts as a fork."
+          description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of parameters counts as a fork."
           runbook: docs/runbooks/AndeForkNotReady.md
       - alert: AndeStopsAtFork
         expr: "(ande_fork_stop_timestamp_seconds > 0) - time() < 86400"
@@ -196,7 +196,7 @@ groups:
           severity: page
         annotations:
           summary: "{{ $labels.instance }} will stop voting at a hard fork within a day, or has already stopped"
-          description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of fees or of the gas limit counts as a fork."
+          description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of parameters counts as a fork."
           runbook: docs/runbooks/AndeStopsAtFork.md
   - name: ande-settlement
     rules:

@@ -251,7 +251,7 @@ tests:
               validator: "node-4"
             exp_annotations:
               summary: "node-4 is not ready for a hard fork that activates within a week"
-              description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of fees or of the gas limit counts as a fork."
+              description: "The validator's version does not support the fork, or its genesis file has a different activation time or none. The validator will stop voting at the fork, which reduces fault tolerance. A scheduled change of parameters counts as a fork."
               runbook: docs/runbooks/AndeForkNotReady.md
   - name: AndeStopsAtFork
     interval: 15s
@@ -499,5 +499,5 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "node-4 will stop voting at a hard fork within a day, or has already stopped"
-              description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of fees or of the gas limit counts as a fork."
+              description: "The node's version does not support the fork, or too few validators share the node's rules after the fork. The node accepts no block from the activation time on. It loses no data. A scheduled change of parameters counts as a fork."
               runbook: docs/runbooks/AndeStopsAtFork.md

@@ -9,7 +9,7 @@ use ande_client::{
     text::note,
     validators::RegisteredValidator,
 };
-use ande_ops::nodes::{ask_one, direct_client};
+use ande_ops::nodes::{NodeStatus, ask_one, direct_client};
 use eyre::Result;
 
 use crate::deployment::ChainArgs;
@@ -25,7 +25,7 @@ pub(crate) async fn annotate(
     deployment: &Deployment,
     validators: &mut [RegisteredValidator],
 ) -> Option<Forecast> {
-    let read = async { Forecast::read(deployment, block_times(chain).await?).await };
+    let read = async { Forecast::read(deployment, block_times(chain, deployment).await?).await };
     let forecast = read.await.unwrap_or_else(|error| {
         note(&format!("cannot compute the expected dates: {error:#}"));
         None
@@ -36,25 +36,27 @@ pub(crate) async fn annotate(
     Some(forecast)
 }
 
-/// Prefers the status of the configured node to its file, and that file to the network file.
-async fn block_times(chain: &ChainArgs) -> Result<Option<BlockTimes>> {
-    let from_millis = |block_time, heartbeat, latest| BlockTimes {
-        block_time: Duration::from_millis(block_time),
-        heartbeat: Duration::from_millis(heartbeat),
-        latest,
+/// Prefers the status of the configured node, which also has the latest height, to the files and L1.
+async fn block_times(chain: &ChainArgs, deployment: &Deployment) -> Result<Option<BlockTimes>> {
+    let node = chain.node()?;
+    if let Some(node) = &node
+        && let Ok(NodeStatus { chain: running, .. }) =
+            ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(node.ops_listen)).await
+        && running.l2_chain_id == node.chain.l2_chain_id
+    {
+        return Ok(Some(BlockTimes {
+            block_time: Duration::from_millis(running.block_time_ms),
+            heartbeat: Duration::from_millis(running.heartbeat_ms),
+            latest: running.latest,
+        }));
+    }
+    let settings = match chain.launched()? {
+        Some(launched) => Some(launched.present_settings(deployment).await?),
+        None => node.map(|node| node.adjustable()),
     };
-    let Some(node) = chain.node()? else {
-        let settings = chain.network()?.map(|network| network.settings);
-        return Ok(settings.map(|it| from_millis(it.block_time_ms, it.heartbeat_ms, 0)));
-    };
-    let status = ask_one(&direct_client(STATUS_TIMEOUT)?, &local_url(node.ops_listen)).await;
-    let running = status.ok().map(|status| status.chain);
-    Ok(Some(match running.filter(|it| it.l2_chain_id == node.chain.l2_chain_id) {
-        Some(it) => from_millis(it.block_time_ms, it.heartbeat_ms, it.latest),
-        None => BlockTimes {
-            block_time: node.chain.block_time,
-            heartbeat: node.chain.heartbeat,
-            latest: 0,
-        },
+    Ok(settings.map(|it| BlockTimes {
+        block_time: it.block_time,
+        heartbeat: it.heartbeat,
+        latest: 0,
     }))
 }

@@ -28,6 +28,14 @@ pub struct Launched {
     pub finality: Finality,
 }
 
+impl Launched {
+    /// Returns the settings with the changes that are in effect.
+    pub async fn present_settings(&self, deployment: &Deployment) -> Result<Adjustable> {
+        let chain = ChainParameters::read(deployment, self).await?;
+        Ok(self.settings.overlaid(&chain.schedule.at(chain.now)))
+    }
+}
+
 /// A parameter of the chain, with its present and future values.
 #[derive(Debug, Serialize)]
 pub struct ChainSetting {
