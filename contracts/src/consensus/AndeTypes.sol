@@ -35,7 +35,7 @@ struct ConsensusConfig {
     uint32 rotationInterval;
     /// Windows per epoch (W).
     uint32 windowsPerEpoch;
-    /// Block times without a block after which the proposer of a window is skipped.
+    /// Has no effect: nodes skip a proposer by their own timeouts.
     uint16 timeoutBlocks;
     ScheduleMode mode;
     /// Candidates needed to launch.

@@ -131,6 +131,8 @@ abstract contract ValidatorExits is CandidateList, IAndeExits {
         validator.status = ValidatorStatus.Active;
         uint256 index = validator.activeIndexPlus1;
         if (index == 0) {
+            // Otherwise a validator that was replaced during its absence could take an additional seat.
+            require(!_loadRegistry().permissioned || _allowed[validator.owner], NotAllowed(validator.owner));
             require(validator.stake >= _hot.minStake, InsufficientStake(validator.stake, _hot.minStake));
             if (_active.length >= _hot.maxValidators) _evict(validator.stake, id);
             _addCandidate(id, validator);

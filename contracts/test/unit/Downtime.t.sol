@@ -7,6 +7,7 @@ import {
     EpochNotFrozen,
     EvidenceExpired,
     InsufficientStake,
+    NotAllowed,
     SetFull,
     StillJailed,
     TooEarly,
@@ -34,14 +35,20 @@ contract DowntimeTest is DutiesFixture {
     }
 
     function _deployWith(uint16 members, uint64 windows, uint16 seats) private {
+        _deployWith(members, windows, seats, false);
+    }
+
+    function _deployWith(uint16 members, uint64 windows, uint16 seats, bool permissioned) private {
         deploy();
         ConsensusConfig memory config = consensus.config();
         (config.minValidators, config.maxValidators) = (members, seats);
+        config.permissioned = permissioned;
         config.rotationInterval = 1;
         config.windowsPerEpoch = uint32(windows);
         consensus.configure(config);
         deployCoordinator();
         for (uint256 i = 1; i <= members; ++i) {
+            if (permissioned) consensus.setAllowed(account(i), true);
             register(i, STAKE);
         }
     }
@@ -326,6 +333,24 @@ contract DowntimeTest is DutiesFixture {
         consensus.unjail(3);
         _epochWithout(0, 0);
         assertEq(consensus.getValidatorSet(consensus.lastFrozenEpoch()).length, MEMBERS, "back");
+    }
+
+    /// R97.
+    function test_unjail_afterAbsence_needsThePermission() external {
+        _deployWith(MEMBERS, WINDOWS, 64, true);
+        _strike(3);
+        _epochWithout(0, 0);
+        pass(7 * DAY);
+        consensus.removeAbsent(3);
+        address absent = account(3);
+        consensus.setAllowed(absent, false);
+        VM.prank(absent);
+        VM.expectRevert(abi.encodeWithSelector(NotAllowed.selector, absent));
+        consensus.unjail(3);
+        consensus.setAllowed(absent, true);
+        VM.prank(absent);
+        consensus.unjail(3);
+        assertEq(statusOf(3), ACTIVE, "back");
     }
 
     /// R84.

@@ -70,6 +70,8 @@ pub struct Keeper {
     view: watch::Receiver<L1View>,
     metrics: Metrics,
     duties: Duties,
+    /// The duties that this keeper performs.
+    assigned: &'static [Duty],
 }
 
 impl fmt::Debug for Keeper {
@@ -87,7 +89,14 @@ impl Keeper {
         view: watch::Receiver<L1View>,
         metrics: Metrics,
     ) -> Self {
-        Self { sender, signer, view, metrics, duties: Duties::default() }
+        Self { sender, signer, view, metrics, duties: Duties::default(), assigned: &Duty::ALL }
+    }
+
+    /// Limits the keeper to removals, for a node that posts nothing. Its validator responds, so the
+    /// chain's owner alone must not be able to remove it.
+    #[must_use]
+    pub fn only_for_removals(self) -> Self {
+        Self { assigned: &[Duty::RespondToRemoval], ..self }
     }
 
     /// Has the keeper report rejected records of the bridge to the node's status.
@@ -123,7 +132,7 @@ impl Keeper {
             return Ok(false);
         }
         self.duties.advice.advise(&self.sender, &view).await;
-        for duty in Duty::ALL {
+        for &duty in self.assigned {
             // A duty that keeps failing must not block the others.
             if self.duties.pauses[duty as usize].is_on() {
                 continue;

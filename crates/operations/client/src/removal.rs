@@ -1,11 +1,12 @@
 //! Reads the owner's open request to remove a validator (rules R240 to R244).
 
-use alloy::primitives::Address;
+use alloy::primitives::{Address, U256};
 use ande_l1::ConsensusCapabilities;
+use ande_primitives::{Committee, Member, QuorumFraction};
 use eyre::{Result, ensure};
 use serde::Serialize;
 
-use crate::{deployment::Deployment, owner::date, send::refused};
+use crate::{amount::wei, deployment::Deployment, owner::date, send::refused};
 
 /// The owner's request to remove a validator.
 #[derive(Clone, Debug, Serialize)]
@@ -46,6 +47,45 @@ pub async fn open_removal(deployment: &Deployment) -> Result<Option<OpenRemoval>
         needed_weight: open.neededWeight.saturating_to(),
         ready: open.ready,
     }))
+}
+
+/// Fails if `owner` is the open request's successor, and its stake would lower the fault tolerance.
+pub(crate) async fn check_successor(
+    deployment: &Deployment,
+    owner: Address,
+    stake: U256,
+) -> Result<()> {
+    let open = open_removal(deployment).await?.filter(|open| open.successor == Some(owner));
+    let Some(open) = open else { return Ok(()) };
+    let consensus = &deployment.consensus;
+    let config = consensus.config().call().await?;
+    let set = consensus.getValidatorSet(consensus.lastFrozenEpoch().call().await?).call().await?;
+    let members = set.iter().map(|it| Member { signer: it.signer, weight: it.weight, id: it.id });
+    let quorum = QuorumFraction { num: config.quorumNum, den: config.quorumDen };
+    let weight = (stake / wei(1)).saturating_to();
+    // With a cap on the weights, the contract limits the newcomer by itself.
+    if config.maxWeightBps != 0 {
+        return Ok(());
+    }
+    check_replacement(members.collect(), quorum, open.validator, weight)
+}
+
+fn check_replacement(
+    mut members: Vec<Member>,
+    quorum: QuorumFraction,
+    id: u32,
+    weight: u64,
+) -> Result<()> {
+    let before = Committee::new(members.clone())?.fault_tolerance(quorum);
+    let Some(replaced) = members.iter_mut().find(|member| member.id == id) else { return Ok(()) };
+    let old_weight = std::mem::replace(&mut replaced.weight, weight.max(1));
+    let after = Committee::new(members)?.fault_tolerance(quorum);
+    ensure!(
+        after >= before,
+        "with this stake the chain would survive the failure of {after} validators instead of \
+         {before}; stake {old_weight} tokens, like validator {id}"
+    );
+    Ok(())
 }
 
 /// Fails if the contract cannot remove a validator.
@@ -92,5 +132,26 @@ impl OpenRemoval {
             "the chain's owner has requested the removal of validator {validator}. {state}. \
              {completion}"
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_successor_with_a_third_of_the_weight_is_rejected() {
+        let member =
+            |id: u8| Member { signer: Address::repeat_byte(id), weight: 1_000, id: id.into() };
+        let check = |weight| {
+            check_replacement(
+                (1..=4).map(member).collect(),
+                QuorumFraction { num: 2, den: 3 },
+                4,
+                weight,
+            )
+        };
+        assert!(check(1_000).is_ok() && check(1_499).is_ok());
+        assert!(check(1_500).unwrap_err().to_string().contains("stake 1000 tokens"));
     }
 }

@@ -39,7 +39,7 @@ pub enum RawData {
 pub struct RawBatcher {
     /// Whether this node sends L1 transactions. These post batches, submit slashing evidence,
     /// unjail its validator and keep the validator's seat after a halt. The node signs batch
-    /// checkpoints either way.
+    /// checkpoints, signals for forks and responds to requests for removals either way.
     pub enabled: bool,
     /// Maximum time between batches while there are unposted blocks, in milliseconds. It must be
     /// the same on all validators. Above 20 minutes, forced transactions and deposits are late and

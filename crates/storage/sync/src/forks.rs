@@ -13,6 +13,7 @@ use ande_primitives::{
     with_causes,
 };
 use ande_store::{ChainReader, Store};
+use ande_util::clock::now_ms;
 use serde::{Deserialize, Serialize};
 use tracing::warn;
 
@@ -154,7 +155,7 @@ impl Forks {
         });
         let changes = [&self.changes_of_genesis[..], &self.read.changes].concat();
         outlook.describe(&changes, &self.read.announced_change);
-        ForkOutlook { horizon, ..outlook }
+        outlook.with_horizon(horizon, now_ms() / 1_000)
     }
 
     fn schedule_with(&self, read: &ContractForks) -> ForkSchedule {

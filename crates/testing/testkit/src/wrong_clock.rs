@@ -23,7 +23,8 @@ impl WrongClock {
     pub fn new() -> Result<Option<Self>> {
         // As Debian installs it.
         let Ok(libraries) = fs::read_dir("/usr/lib") else { return Ok(None) };
-        let mut found = libraries.flatten().map(|dir| dir.path().join("faketime/libfaketime.so.1"));
+        let mut found =
+            libraries.flatten().map(|dir| dir.path().join("faketime/libfaketimeMT.so.1"));
         let Some(library) = found.find(|path| path.is_file()) else { return Ok(None) };
         let clock = Self { library, dir: tempfile::tempdir()? };
         clock.set(0)?;

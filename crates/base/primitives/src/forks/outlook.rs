@@ -139,6 +139,21 @@ impl ForkOutlook {
         Self { schedule, announced, upgrades, stop, horizon: None, lacks: None }
     }
 
+    /// Sets the horizon. Validators read a lock-in a moment apart, so a change of parameters that some
+    /// lack is no reason to stop while more than half of the time from `now` to the horizon is left.
+    #[must_use]
+    pub fn with_horizon(mut self, horizon: Option<u64>, now: u64) -> Self {
+        let is_of_parameters = |time| {
+            let mut at_time =
+                self.upgrades.iter().filter(|upgrade| upgrade.time == time).peekable();
+            at_time.peek().is_some()
+                && at_time.all(|it| ChangeList::from_name(&it.fork) == Some(ChangeList::Parameters))
+        };
+        let is_far = |time| horizon.is_some_and(|horizon| time > now.midpoint(horizon));
+        self.stop.take_if(|stop| is_far(stop.time) && is_of_parameters(stop.time));
+        Self { horizon, ..self }
+    }
+
     /// Adds the new values to the upgrades that are one of these changes, or the `announced` one.
     pub fn describe(&mut self, changes: &[ParameterChange], announced: &ParameterChange) {
         for upgrade in &mut self.upgrades {
@@ -311,6 +326,18 @@ mod tests {
             assert_eq!(outlook.refusal(AT - 1), None);
             assert!(outlook.refusal(AT).unwrap().contains("not ready: node-3, node-4"));
         }
+    }
+
+    #[test]
+    fn a_change_that_the_others_have_not_read_stops_a_node_only_when_it_is_near() {
+        let changed = || old().with("params00", AT);
+        let all = [changed(), old(), old(), old()].map(Some);
+        let stops =
+            |horizon, now| outlook(changed(), 1, all.clone()).with_horizon(horizon, now).stop;
+        assert_eq!(stops(Some(AT), AT - 100), None);
+        assert!(stops(Some(AT + 60), AT - 40).is_some() && stops(None, AT - 100).is_some());
+        let fork = outlook(new(), 1, all).with_horizon(Some(AT), AT - 100);
+        assert!(fork.stop.is_some());
     }
 
     #[test]

@@ -113,7 +113,7 @@ pub(super) async fn start(
         services.spawn_until_stop("posting account", sampling);
     }
     validator_duties::start(node, chain, &transactions, &ledger, voter.is_some(), services)?;
-    let keeper = posts.then(|| {
+    let keeper = voter.is_some().then(|| {
         let sender = MaintenanceSender {
             validator: node.signer().address(),
             store: store.clone(),
@@ -122,8 +122,9 @@ pub(super) async fn start(
             consensus: config.l1.consensus,
             takeover: config.batcher.takeover,
         };
-        Keeper::new(sender, node.signer(), node.l1.clone(), node.metrics.clone())
-            .reporting_to(node.bridge.clone())
+        let keeper = Keeper::new(sender, node.signer(), node.l1.clone(), node.metrics.clone())
+            .reporting_to(node.bridge.clone());
+        if posts { keeper } else { keeper.only_for_removals() }
     });
     let blobs = BlobSource::new(client.clone(), config.beacon_urls.clone(), config.l1.timeout)?;
     let posted =

@@ -148,7 +148,23 @@ impl<'a> ChainParameters<'a> {
                 "nodes with an external execution client cannot follow blocks faster than a second",
             );
         }
+        if named.get(Parameter::BatchData).is_some() {
+            note(
+                "validators signal only if they can use the new place: blobs need l1.beacon_urls, and \
+                 Celestia needs the section [celestia]",
+            );
+        }
         let effective = settings.values();
+        // Such a chain would begin to need blobs, although its data is meant to stay in calldata.
+        let is_calldata = effective
+            .get(Parameter::BatchData)
+            .is_some_and(|it| Parameter::BatchData.format(it) == "calldata");
+        ensure!(
+            !(is_calldata
+                && settings.batcher.allows_blobs()
+                && named.get(Parameter::BatchMaxBytes).is_some()),
+            "batches of this size do not fit into calldata; also set batchData=auto"
+        );
         for (parameter, value) in named.iter() {
             if let Some(other) = effective.get(parameter).filter(|other| *other != value) {
                 let (name, other) = (parameter.name(), parameter.format(other));

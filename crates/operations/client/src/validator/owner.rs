@@ -16,7 +16,7 @@ use super::{consent::sign_consent, new_key::NewKey};
 use crate::{
     amount::format_tokens,
     deployment::Deployment,
-    removal::{open_removal, require_removals},
+    removal::{check_successor, open_removal, require_removals},
     send::{Call, refused},
     sender::Sender,
     text::note,
@@ -105,6 +105,7 @@ impl Owner {
         stake: U256,
         voting: Option<&dyn StatementSigner>,
     ) -> Result<()> {
+        check_successor(&self.deployment, self.address, stake).await?;
         self.approve(stake).await?;
         let Some(voting) = voting.filter(|key| key.validator() != self.address) else {
             let call = AndeConsensus::registerValidatorCall {

@@ -75,11 +75,12 @@ impl Clock {
     }
 }
 
-/// Finds libfaketime where Linux distributions and its own `make install` put it.
+/// Finds libfaketime where Linux distributions and its own `make install` put it. Only its `MT` build is
+/// thread-safe: the other one sometimes returns the machine's time.
 fn library() -> Option<PathBuf> {
     let multiarch = format!("/usr/lib/{}-linux-gnu", std::env::consts::ARCH);
     [multiarch.as_str(), "/usr/lib64", "/usr/lib", "/usr/local/lib"]
         .into_iter()
-        .map(|dir| Path::new(dir).join("faketime/libfaketime.so.1"))
+        .map(|dir| Path::new(dir).join("faketime/libfaketimeMT.so.1"))
         .find(|file| file.is_file())
 }
