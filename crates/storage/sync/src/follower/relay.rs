@@ -91,6 +91,8 @@ enum RelayFailure {
     Rejected(String),
     /// A validator responded and may accept the transaction later.
     Unavailable,
+    /// Likewise, and the validator gave this reason, such as a tip below the floor.
+    Postponed(String),
     /// No validator responded.
     NoResponse,
 }
@@ -231,7 +233,10 @@ impl Relay {
                         break;
                     }
                 }
-                Ok(_) | Err(CallError::Server { .. }) => {
+                Err(CallError::Server { message, .. }) => {
+                    outcome = RelayFailure::Postponed(message)
+                }
+                Ok(_) => {
                     debug!(%validator, ?response, "the validator did not accept the transaction");
                     outcome = RelayFailure::Unavailable;
                 }
@@ -266,6 +271,9 @@ impl TransactionIngress for Relay {
         }
         let hash = self.pass_on(&raw, self.first()).await.map_err(|outcome| match outcome {
             RelayFailure::Rejected(reason) => SubmitError::Rejected(reason),
+            RelayFailure::Postponed(reason) => SubmitError::Unavailable(format!(
+                "no validator acknowledged the transaction, and one responded: {reason}"
+            )),
             RelayFailure::Unavailable | RelayFailure::NoResponse => SubmitError::Unavailable(
                 "no validator acknowledged the transaction; send it again".to_owned(),
             ),

@@ -13,10 +13,7 @@ use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::Value;
 use tokio::time::timeout;
 
-use crate::{
-    devnet::{BUSY, Devnet, LAUNCH},
-    fees::users::floor,
-};
+use crate::devnet::{BUSY, Devnet, LAUNCH};
 
 const TIMELOCK_SECONDS: u64 = 48 * 3_600;
 
@@ -66,6 +63,11 @@ fn parameter_commands(safe: &str) -> Result<[String; 2]> {
     let lines =
         lines.map(|line| line.replace(" --network network.json", "").replace("$SAFE", safe));
     lines.collect::<Vec<_>>().try_into().ok().wrap_err("the page has other commands")
+}
+
+async fn floor(node: &Rpc) -> Result<u64> {
+    let fees: Value = node.call("ande_getFees", serde_json::json!([])).await?;
+    Ok(serde_json::from_value::<U256>(fees["pricing"]["floor"].clone())?.to())
 }
 
 /// Waits until the validators have locked the documented change in, and lets its notice pass.
