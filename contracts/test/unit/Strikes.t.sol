@@ -141,6 +141,8 @@ contract StrikesTest is BridgeFixture {
     }
 
     function deployWith(BridgeTerms memory terms) public returns (AndeBridge) {
+        // With dynamic test linking, a creation that reverts leaves its prank pending at this depth.
+        VM.stopPrank();
         return newBridge(terms, committee());
     }
 }
