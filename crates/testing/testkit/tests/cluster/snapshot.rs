@@ -218,14 +218,16 @@ async fn a_node_that_lost_its_data_has_the_chain_again_from_a_snapshot() -> Resu
             cluster.was_restored();
             cluster.kill(LOST).await?;
             fs::remove_file(lost.join("validator.key.guard"))?;
-            for (node, through_file) in [(LOST, false), (LOST + 1, true)] {
-                begin_with_state(cluster, node, through_file).await?;
-                cluster.wait_in_sync(LIMIT).await?;
-            }
+            begin_with_state(cluster, LOST, false).await?;
             let process = cluster.processes().node_mut(LOST)?.process().wrap_err("not started")?;
             let has_waited =
                 async || Ok(process.log_since_start().contains("lacked this vote").then_some(()));
             wait_until("the node notices the loss of its file", LIMIT, has_waited).await?;
+            // A validator that loses its data may be unable to vote at the open height. Two at the
+            // same height would leave no quorum, so each waits until the chain has moved on.
+            cluster.wait_height(LOST, cluster.height().await + 2, LIMIT).await?;
+            begin_with_state(cluster, LOST + 1, true).await?;
+            cluster.wait_height(LOST + 1, cluster.height().await + 1, LIMIT).await?;
             // It signs no batch from before the loss.
             cluster.wait_batched(cluster.height().await, LIMIT).await?;
             // They are needed: without them there are not two thirds of the votes.
