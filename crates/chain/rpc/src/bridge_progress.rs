@@ -1,4 +1,4 @@
-//! What a node's bridge services have observed, for the status document.
+//! The observations of a node's bridge services, for the status document.
 
 use std::{collections::BTreeMap, time::Instant};
 

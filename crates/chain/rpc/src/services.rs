@@ -214,7 +214,7 @@ pub struct RpcServices {
     pub forks: watch::Receiver<ForkOutlook>,
     /// The node's posting account and its measurements of spending.
     pub finances: watch::Receiver<Finances>,
-    /// What the bridge's services have observed.
+    /// The observations of the bridge's services.
     pub bridge: watch::Receiver<BridgeProgress>,
     /// State, receipts and execution; none with an executor that has no state. Methods that need
     /// it are then unknown.

@@ -55,7 +55,7 @@ pub enum Event {
 /// An event and its estimated time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Expected {
-    /// What happens.
+    /// The expected event.
     pub event: Event,
     /// The epoch whose start causes the event.
     pub epoch: u64,

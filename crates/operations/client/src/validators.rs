@@ -41,7 +41,7 @@ pub struct RegisteredValidator {
     pub(crate) last_duty_epoch: u64,
     pub(crate) jailed_until: u64,
     unlock_time: u64,
-    /// What the validator waits for. [`Forecast`](crate::forecast::Forecast) fills this in.
+    /// The validator's pending events. [`Forecast`](crate::forecast::Forecast) fills this in.
     pub expected: Vec<Expected>,
     /// The owner's request to remove the validator, which the forecast also fills in.
     pub removal: Option<OpenRemoval>,

@@ -21,7 +21,7 @@ use crate::{
 /// The block time of the launch, in milliseconds.
 pub(crate) const LAUNCH_BLOCK_TIME_MS: u64 = 1_000;
 
-/// What a node has stored about the fork contract.
+/// A node's stored response of the fork contract.
 #[derive(Clone, Default)]
 pub(crate) struct Parameters {
     schedule: ParameterSchedule,

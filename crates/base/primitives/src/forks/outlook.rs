@@ -107,7 +107,7 @@ pub struct ForkOutlook {
     /// The first timestamp whose rules the contract can still change, according to this node's view
     /// of L1. The node takes part in no block from then on. `None` without a contract.
     pub horizon: Option<u64>,
-    /// What this node's configuration lacks for a scheduled change of parameters.
+    /// The service that this node lacks for a scheduled change of parameters, with the remedy.
     pub lacks: Option<String>,
 }
 

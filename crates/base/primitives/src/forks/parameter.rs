@@ -12,7 +12,7 @@ const MINUTE_MS: u128 = 60_000;
 /// The values of [`Parameter::BatchData`], in the order of their numbers.
 pub const DATA_PLACES: [&str; 4] = ["auto", "calldata", "blobs", "celestia"];
 
-/// What the value of a parameter counts.
+/// The unit of a parameter's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
     /// Gas, bytes or blocks.

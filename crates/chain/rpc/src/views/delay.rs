@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// concerns the whole chain, and does not affect the node's readiness.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Delay {
-    /// What is late, and why.
+    /// A sentence that names the late step and its cause.
     pub what: String,
     /// The remedy.
     pub remedy: String,

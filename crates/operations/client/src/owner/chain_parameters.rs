@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{deployment::Deployment, send::Call, text::note};
 
-/// What a chain was launched with, from its network file or a node's configuration.
+/// The settings of a chain's launch, from its network file or a node's configuration.
 #[derive(Debug)]
 pub struct Launched {
     /// The genesis, which names the contract.

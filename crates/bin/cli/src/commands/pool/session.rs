@@ -38,7 +38,7 @@ pub(super) struct Done {
     validator: Option<u32>,
     /// The payments to the account for `redeem`, and to the pool for `collect`.
     paid: Vec<Paid>,
-    /// What the pool's validator waits for.
+    /// The pending events of the pool's validator.
     expected: Vec<Expected>,
     outlook: Option<String>,
     steps: Vec<Step>,

@@ -181,7 +181,7 @@ struct Done {
     leaves: Option<String>,
     /// Set after a key rotation.
     new_key_from_epoch: Option<u64>,
-    /// What the validator waits for. After a dry run, it assumes that the calls are sent now.
+    /// The validator's pending events. A dry run assumes that the calls are sent now.
     expected: Vec<Expected>,
     steps: Vec<Step>,
 }
