@@ -9,23 +9,27 @@ use std::{
 use alloy::eips::BlockNumberOrTag;
 use alloy_primitives::{B256, keccak256};
 use ande_consensus_api::Heads;
+use ande_execution::IndexedReceipts;
 use ande_net::{http_server::AnswerBudget, peer::MemberClaims};
 use ande_primitives::{Commit, EpochSet, Height, Member, NodeId};
 use ande_util::telemetry::BuildLabels;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 
 use crate::{
     Namespace, RpcError, RpcServices,
-    chain::{Feed, HeaderCache, Reference},
+    chain::{Body, Feed, HeaderCache, Reference},
     fee_cache::FeeCache,
     filter_table::Filters,
-    read_pool::ReadPool,
+    reads::{BlockCache, Quota, ReadPool},
     views::RecentBlocks,
 };
 
 /// Time for which a process that replaced its predecessor relies on the predecessor's head, so that
 /// a restart in place does not take the node out of the load balancer.
 const SUCCESSOR_GRACE: Duration = Duration::from_secs(10);
+
+/// Memory of the cache of blocks, and of the cache of their receipts.
+const CACHE_BYTES: usize = 32 << 20;
 
 /// The readers of a listener's responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +47,7 @@ pub(crate) struct Context {
     pub(crate) genesis_hash: B256,
     pub(crate) started: Instant,
     /// Bounds clients that wait for their transaction to be in a block.
-    pub(crate) sync_waits: Arc<Semaphore>,
+    pub(crate) sync_waits: Quota,
     /// Bounds small reads of the state.
     pub(crate) state_reads: ReadPool,
     /// Bounds reads that may keep a core busy.
@@ -51,15 +55,21 @@ pub(crate) struct Context {
     /// Bounds reads of old tries.
     pub(crate) trie_rebuilds: ReadPool,
     /// Bounds the calls that keep a whole block in memory while they wait for `heavy_reads`.
-    pub(crate) block_reads: Semaphore,
+    pub(crate) block_reads: Quota,
     /// Bounds the subscriptions of all clients.
-    pub(crate) subscriptions: Semaphore,
+    pub(crate) subscriptions: Quota,
+    /// Bounds the subscriptions that match logs or encode a notification at the same time.
+    pub(crate) notifying: Quota,
     /// Bounds the answers that wait for their clients.
     pub(crate) budget: AnswerBudget,
     /// What is served here.
     pub(crate) namespaces: BTreeSet<Namespace>,
     /// Headers read lately.
     pub(crate) headers: HeaderCache,
+    /// Blocks read lately.
+    pub(crate) bodies: BlockCache<Body>,
+    /// The receipts of blocks read lately, in their stored form.
+    pub(crate) receipt_cache: BlockCache<Arc<IndexedReceipts>>,
     /// Blocks as they come.
     pub(crate) feed: Feed,
     /// Filters of polling clients.
@@ -94,17 +104,21 @@ impl Context {
         let limits = &services.limits;
         let heads = services.store.heads();
         let stored = *heads.borrow();
+        let blocks_at_once = 2 * limits.heavy_reads.max(4);
         Arc::new(Self {
-            sync_waits: Arc::new(Semaphore::new(limits.sync_waits)),
+            sync_waits: Quota::places(limits.sync_waits),
             state_reads: ReadPool::new(limits.state_reads),
             heavy_reads: ReadPool::new(limits.heavy_reads),
             trie_rebuilds: ReadPool::new(1),
-            block_reads: Semaphore::new(2 * limits.heavy_reads.max(4)),
-            subscriptions: Semaphore::new(limits.total_subscriptions),
+            block_reads: Quota::threads(blocks_at_once),
+            subscriptions: Quota::places(limits.total_subscriptions),
+            notifying: Quota::threads(limits.heavy_reads),
             budget: AnswerBudget::new(limits.unsent_bytes),
             namespaces,
             audience,
             headers: HeaderCache::default(),
+            bodies: BlockCache::new(CACHE_BYTES, blocks_at_once),
+            receipt_cache: BlockCache::new(CACHE_BYTES, blocks_at_once),
             feed: Feed::after(shown(stored, &services).latest),
             filters: Filters::new(limits.filters, limits.filter_lifetime),
             recent: RecentBlocks::default(),

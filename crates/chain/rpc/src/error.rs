@@ -126,6 +126,7 @@ impl From<ReadError> for RpcError {
                 Self::Failed(format!("required historical state unavailable: {error}"))
             }
             ReadError::NoRecord { .. } => Self::Pruned(error.to_string()),
+            ReadError::Cancelled => Self::Unavailable(error.to_string()),
             ReadError::State(_) => {
                 tracing::error!(%error, "cannot read the state");
                 Self::Internal("the node's state cannot be read")

@@ -9,7 +9,11 @@ use alloy_primitives::B256;
 use parking_lot::Mutex;
 use tokio::sync::broadcast::Receiver;
 
-use crate::{RpcError, chain::LogFilter};
+use crate::{
+    RpcError,
+    chain::LogFilter,
+    reads::{Permit, Quota},
+};
 
 /// What a filter waits for.
 #[derive(Debug)]
@@ -25,7 +29,7 @@ pub(crate) struct Entry {
     /// The first block that the client has not received.
     pub(crate) next: u64,
     touched: Instant,
-    places: usize,
+    _places: Permit,
 }
 
 /// The positions of filters before their polls. Unless the responses are [sent](Self::sent), the next
@@ -61,13 +65,13 @@ impl Drop for Marks<'_> {
 #[derive(Debug)]
 pub(crate) struct Filters {
     entries: Mutex<HashMap<String, Entry>>,
-    most: usize,
+    places: Quota,
     lifetime: Duration,
 }
 
 impl Filters {
     pub(crate) fn new(most: usize, lifetime: Duration) -> Self {
-        Self { entries: Mutex::default(), most, lifetime }
+        Self { entries: Mutex::default(), places: Quota::places(most), lifetime }
     }
 
     pub(crate) fn insert(&self, kind: Kind, next: u64) -> Result<String, RpcError> {
@@ -77,17 +81,13 @@ impl Filters {
         };
         let now = Instant::now();
         let mut entries = self.entries.lock();
-        let taken = |entries: &HashMap<String, Entry>| -> usize {
-            entries.values().map(|entry| entry.places).sum()
-        };
-        if taken(&entries) + places > self.most {
+        let places = self.places.try_acquire(places).or_else(|| {
             entries.retain(|_, entry| now.duration_since(entry.touched) < self.lifetime);
-            if taken(&entries) + places > self.most {
-                return Err(RpcError::TooLarge("too many filters".into()));
-            }
-        }
+            self.places.try_acquire(places)
+        });
+        let places = places.ok_or_else(|| RpcError::TooLarge("too many filters".into()))?;
         let id = format!("{:#x}", rand::random::<u128>());
-        entries.insert(id.clone(), Entry { kind, next, touched: now, places });
+        entries.insert(id.clone(), Entry { kind, next, touched: now, _places: places });
         Ok(id)
     }
 

@@ -33,6 +33,7 @@
 //! | `methods` | the JSON-RPC methods, one file per group, and their registration |
 //! | `chain` | reads of blocks, transactions, logs and state in Ethereum's JSON form |
 //! | `views`, `schema` | ANDE's own response types, such as status, readiness and certificates |
+//! | `reads` | the share of one address, cancellation, and caches bounded in bytes |
 //! | `context`, `fee_cache`, `filter_table` | the state shared by all methods |
 //! | `services`, `attestation`, `bridge_progress`, `finances`, `namespaces`, `draining` | inputs from the node |
 //! | `error`, `error_codes` | JSON-RPC errors |
@@ -51,7 +52,7 @@ mod finances;
 pub mod index;
 mod methods;
 mod namespaces;
-mod read_pool;
+mod reads;
 mod schema;
 mod server;
 mod services;

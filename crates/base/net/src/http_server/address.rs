@@ -29,7 +29,7 @@ pub(crate) struct Usage {
     pub(crate) connections: AtomicUsize,
     pub(crate) request_bytes: AtomicUsize,
     pub(crate) response_bytes: AtomicUsize,
-    address: IpAddr,
+    pub(crate) address: IpAddr,
     table: Arc<Table>,
 }
 

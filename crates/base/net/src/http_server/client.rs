@@ -1,6 +1,7 @@
 //! The client of a request, through which a handler uses the server's budgets.
 
 use std::{
+    net::IpAddr,
     pin::Pin,
     sync::{
         Arc, OnceLock,
@@ -87,6 +88,12 @@ impl Client {
         let (capacity, allowance) = (link.capacity.clone(), link.allowance.clone());
         let address = link.address.clone().or_else(|| capacity.addresses.forwarded_usage(headers));
         Self { link, account: Account { capacity, allowance, address } }
+    }
+
+    /// Returns the address to which limits apply, or `None` for a trusted proxy that names no client.
+    #[must_use]
+    pub fn address(&self) -> Option<IpAddr> {
+        self.account.address.as_ref().map(|usage| usage.address)
     }
 
     /// The connection limit that this connection exceeds. Such a connection is closed after one response, or when

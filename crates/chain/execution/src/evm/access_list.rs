@@ -18,10 +18,11 @@ impl EvmReader {
     /// The message cannot run or the state cannot be read. A message that fails is no error: the
     /// result says so.
     pub fn create_access_list(&self, request: CallRequest) -> Result<AccessListResult, CallError> {
-        let mut message = Message::new(&self.chain, request)?;
+        let mut message = Message::new(self, request)?;
         message.limit_to_allowance()?;
         let mut list = message.tx.access_list.clone();
         for _ in 0..MAX_ROUNDS {
+            self.cancellation.check()?;
             let mut tx = message.tx.clone();
             tx.access_list = list.clone();
             // A list makes a legacy message one with a list.

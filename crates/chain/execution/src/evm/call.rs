@@ -18,6 +18,7 @@ use revm::{
 use super::{
     BlockOverrides, CallError, CallRequest, EvmReader, ReadError,
     block::next_header,
+    cancellation::Cancellation,
     chain::{Chain, Tip},
     database::DatabaseError,
     geth_errors,
@@ -36,6 +37,7 @@ pub(crate) struct Message {
     pub(crate) any_gas: bool,
     /// Most gas that it could have as a transaction (EIP-7825).
     pub(crate) transaction_gas: u64,
+    pub(crate) cancellation: Cancellation,
 }
 
 impl EvmReader {
@@ -44,7 +46,7 @@ impl EvmReader {
     /// # Errors
     /// It reverted, failed, cannot run, or the state cannot be read.
     pub fn call(&self, request: CallRequest) -> Result<Bytes, CallError> {
-        let mut message = Message::new(&self.chain, request)?;
+        let mut message = Message::new(self, request)?;
         message.limit_to_allowance()?;
         let supplied = message.tx.gas_limit;
         let result = message.run(message.tx.clone()).map_err(|error| match error {
@@ -59,7 +61,8 @@ impl EvmReader {
 
 impl Message {
     /// Loads the state, applies the overrides and fills in what the request leaves open.
-    pub(crate) fn new(chain: &Chain, request: CallRequest) -> Result<Self, CallError> {
+    pub(crate) fn new(reader: &EvmReader, request: CallRequest) -> Result<Self, CallError> {
+        let (chain, cancellation) = (&*reader.chain, reader.cancellation.clone());
         let (header, database) = if request.pending {
             let Tip { header, database, .. } = chain.at_head()?;
             (pending_header(chain, &header, chain.message_root(&database)?), database)
@@ -119,7 +122,7 @@ impl Message {
             // As in geth: who offers no price is not asked for the base fee and does not see it.
             env.block_env.basefee = 0;
         }
-        Ok(Self { database, env, tx, precompiles, any_gas, transaction_gas })
+        Ok(Self { database, env, tx, precompiles, any_gas, transaction_gas, cancellation })
     }
 
     /// Without a gas limit in the request, it is what the sender can pay for.

@@ -18,10 +18,10 @@ use crate::{
     state::{BlockMeta, StateError, StateOptions, StateStore, StateView},
 };
 
-/// Decoded blocks kept in memory.
-const KEPT_RECORDS: NonZeroUsize = NonZeroUsize::new(64).unwrap();
-/// Receipts that they may have together, of 100 bytes and their logs.
-const KEPT_RECEIPTS: usize = 40_000;
+/// Decoded records kept in memory, for a caller that reads several messages of one block.
+const KEPT_RECORDS: NonZeroUsize = NonZeroUsize::new(2).unwrap();
+/// Headers kept in memory, less than a kilobyte each.
+const KEPT_HEADERS: NonZeroUsize = NonZeroUsize::new(1_024).unwrap();
 
 /// What an embedded executor is made of.
 #[derive(Clone, Debug)]
@@ -42,8 +42,8 @@ pub(crate) struct Chain {
     /// The fees of the genesis file, with the parameters that have changed on L1.
     pub(crate) fees: Mutex<FeeSchedule>,
     codes: CodeCache,
-    /// Each with what it counts for [`KEPT_RECEIPTS`].
-    records: Mutex<LruCache<u64, (Record, usize)>>,
+    records: Mutex<LruCache<u64, Record>>,
+    headers: Mutex<LruCache<u64, Arc<Header>>>,
     tip: Mutex<Arc<Header>>,
 }
 
@@ -87,11 +87,13 @@ impl Chain {
             store,
             codes: CodeCache::default(),
             records: Mutex::new(LruCache::new(KEPT_RECORDS)),
+            headers: Mutex::new(LruCache::new(KEPT_HEADERS)),
             tip,
         };
         let head = chain.head();
-        let header =
-            chain.header(head.number).map_err(|error| ExecutionError::State(error.to_string()))?;
+        // Decoding the record verifies it.
+        let header = chain.record(head.number).and_then(|_| chain.header(head.number));
+        let header = header.map_err(|error| ExecutionError::State(error.to_string()))?;
         if header.hash_slow() != head.hash {
             return Err(ExecutionError::State(format!(
                 "the header of block {} is not the one with hash {}",
@@ -154,12 +156,18 @@ impl Chain {
         StateDatabase::new(state, self.codes.clone())
     }
 
-    /// Header of a block.
+    /// Returns the header of a block, without decoding its receipts.
     pub(crate) fn header(&self, number: u64) -> Result<Arc<Header>, ReadError> {
-        match self.record(number)? {
-            Some(record) => Ok(record.header),
-            None => Err(ReadError::State(format!("the record of block {number} is missing"))),
+        self.check_known(number)?;
+        if let Some(header) = self.headers.lock().get(&number) {
+            return Ok(header.clone());
         }
+        let header = Arc::new(match number {
+            0 => self.genesis.header().clone(),
+            _ => self.stored_receipts(number)?.header()?.1,
+        });
+        self.headers.lock().put(number, header.clone());
+        Ok(header)
     }
 
     /// Receipts of a block.
@@ -169,7 +177,7 @@ impl Chain {
 
     fn record(&self, number: u64) -> Result<Option<Record>, ReadError> {
         self.check_known(number)?;
-        if let Some((record, _)) = self.records.lock().get(&number) {
+        if let Some(record) = self.records.lock().get(&number) {
             return Ok(Some(record.clone()));
         }
         let record = if number == 0 {
@@ -202,14 +210,8 @@ impl Chain {
     }
 
     fn remember(&self, record: Record) {
-        // A kilobyte of logs counts as one more receipt.
-        let count = record.receipts.receipts.len() + record.receipts.log_bytes() / 1_024;
-        let mut records = self.records.lock();
-        records.put(record.header.number, (record, count));
-        let mut kept: usize = records.iter().map(|(_, (_, count))| count).sum();
-        while kept > KEPT_RECEIPTS && records.len() > 2 {
-            kept -= records.pop_lru().map_or(0, |(_, (_, count))| count);
-        }
+        self.headers.lock().put(record.header.number, record.header.clone());
+        self.records.lock().put(record.header.number, record);
     }
 
     /// Refuses blocks above the head.

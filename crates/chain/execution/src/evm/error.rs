@@ -39,6 +39,9 @@ pub enum ReadError {
         /// Oldest block with receipts.
         oldest: u64,
     },
+    /// The caller no longer waits for the result.
+    #[error("the read was cancelled")]
+    Cancelled,
     /// The store did not answer or its content is damaged.
     #[error("state: {0}")]
     State(String),

@@ -39,7 +39,7 @@ impl EvmReader {
         let cap = if request.gas_cap == 0 { u64::MAX } else { request.gas_cap };
         let asked = request.tx.gas.filter(|gas| *gas >= TRANSFER_GAS);
         let max_fee = request.tx.max_fee_per_gas;
-        let mut message = Message::new(&self.chain, request)?;
+        let mut message = Message::new(self, request)?;
         offer_max_fee(&mut message.tx, max_fee);
         let mut high = asked.unwrap_or(message.env.block_env.gas_limit);
         if message.tx.gas_price > 0 {
@@ -104,6 +104,7 @@ impl Message {
     }
 
     fn attempt(&mut self, gas_limit: u64) -> Result<Trial, CallError> {
+        self.cancellation.check()?;
         let tx = TxEnv { gas_limit, ..self.tx.clone() };
         match self.try_run(tx.clone()) {
             Ok(ExecutionResult::Success { gas, .. }) => {

@@ -11,6 +11,7 @@ mod block;
 mod block_state;
 mod bridge_deposits;
 mod call;
+mod cancellation;
 mod chain;
 mod chain_config;
 mod database;
@@ -46,6 +47,7 @@ mod trace;
 mod witness;
 
 pub use bridge_deposits::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
+pub use cancellation::CancelOnDrop;
 pub use chain::EvmConfig;
 pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};
@@ -63,6 +65,6 @@ pub use request::{
 };
 pub use senders::{NoSenders, SenderSource};
 pub use simulate::{SimulatedBlock, code as simulation_code};
-pub use stored_receipts::{ReceiptView, StoredReceipts};
+pub use stored_receipts::{IndexedReceipts, ReceiptView, StoredReceipts};
 pub use trace::{Position, Trace, TraceTypes, TracedTransaction, Tracer, TransactionTrace};
 pub use witness::Witness;

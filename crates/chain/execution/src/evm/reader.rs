@@ -8,6 +8,7 @@ use alloy_rpc_types_eth::{EIP1186AccountProofResponse, EIP1186StorageProof};
 
 use super::{
     BlockReceipts, ReadError,
+    cancellation::Cancellation,
     chain::{Chain, read_error},
     spec::next_base_fee,
 };
@@ -19,11 +20,12 @@ use crate::state::{Account, BlockMeta, Retention, StateExport, StateRead as _};
 #[derive(Clone, Debug)]
 pub struct EvmReader {
     pub(super) chain: Arc<Chain>,
+    pub(super) cancellation: Cancellation,
 }
 
 impl EvmReader {
-    pub(crate) const fn new(chain: Arc<Chain>) -> Self {
-        Self { chain }
+    pub(crate) fn new(chain: Arc<Chain>) -> Self {
+        Self { chain, cancellation: Cancellation::default() }
     }
 
     /// Chain id of the L2.
@@ -140,7 +142,8 @@ impl EvmReader {
         })
     }
 
-    /// The receipts of a block; none where they should be and are not.
+    /// The receipts of a block, verified against its header; none where they should be and are not.
+    /// [`stored_receipts`](Self::stored_receipts) is much cheaper.
     ///
     /// # Errors
     /// The block is unknown, or its record is pruned or damaged.

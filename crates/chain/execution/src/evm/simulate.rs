@@ -26,6 +26,7 @@ use super::{
     SimulationRequest,
     block::next_header,
     call::{offer_max_fee, waive_blob_fee},
+    cancellation::Cancellation,
     ether_transfer_logs::LogsWithTransfers,
     geth_errors,
     overlay::{Overlay, commit, prepare_block},
@@ -109,6 +110,7 @@ impl EvmReader {
             validation: payload.validation,
             transfers: payload.trace_transfers,
             precompiles: PrecompileOverrides::default(),
+            cancellation: self.cancellation.clone(),
         };
         let system = system_code(&mut simulation.database)?;
         let mut simulated = Vec::with_capacity(blocks.len());
@@ -206,6 +208,7 @@ struct Simulation {
     transfers: bool,
     /// Precompile overrides of the present block. They do not carry over to the next one.
     precompiles: PrecompileOverrides,
+    cancellation: Cancellation,
 }
 
 /// What the messages of one block made of it so far.
@@ -257,6 +260,7 @@ impl Simulation {
 
         let mut progress = Progress::default();
         for call in block.calls {
+            self.cancellation.check()?;
             self.message(&env, header.gas_limit, call.0, &mut progress)?;
         }
         for withdrawal in &withdrawals {

@@ -6,15 +6,15 @@ use alloy_rlp::Decodable as _;
 
 use super::{
     EvmReader, ExecutedReceipt, ReadError,
-    chain::read_error,
+    chain::{Chain, read_error},
     record::{RecordError, StoredReceipt, VERSION},
 };
 
 /// The header and receipts of a block in their stored form.
 ///
 /// The state database has verified their checksum. Unlike [`EvmReader::receipts`], reading them
-/// neither recomputes the receipts root nor evicts the newest blocks from a cache.
-#[derive(Clone, Debug)]
+/// does not recompute the receipts root.
+#[derive(Clone, Debug, Default)]
 pub struct StoredReceipts {
     number: u64,
     /// The RLP of the header.
@@ -29,9 +29,14 @@ impl EvmReader {
     /// # Errors
     /// The block is unknown, or its record is pruned or damaged.
     pub fn stored_receipts(&self, number: u64) -> Result<StoredReceipts, ReadError> {
-        self.chain.check_known(number)?;
-        let record =
-            self.chain.store.receipts(number).map_err(|error| read_error(number, error))?;
+        self.chain.stored_receipts(number)
+    }
+}
+
+impl Chain {
+    pub(super) fn stored_receipts(&self, number: u64) -> Result<StoredReceipts, ReadError> {
+        self.check_known(number)?;
+        let record = self.store.receipts(number).map_err(|error| read_error(number, error))?;
         let missing = || ReadError::State(format!("the record of block {number} is missing"));
         StoredReceipts::new(number, &record.ok_or_else(missing)?).map_err(damaged(number))
     }
@@ -89,6 +94,55 @@ impl StoredReceipts {
     }
 }
 
+/// [`StoredReceipts`] with the position of each receipt, so that reading one takes a time that
+/// depends only on its own size.
+#[derive(Debug, Default)]
+pub struct IndexedReceipts {
+    stored: StoredReceipts,
+    /// The offset of each receipt in the stored bytes, with the sums over the earlier ones.
+    positions: Vec<(usize, Totals)>,
+}
+
+impl IndexedReceipts {
+    /// Finds the position of each receipt.
+    ///
+    /// # Errors
+    /// The record is damaged.
+    pub fn new(stored: StoredReceipts) -> Result<Self, ReadError> {
+        let (mut positions, mut offset) = (Vec::new(), 0);
+        for view in stored.iter() {
+            let view = view?;
+            positions.push((offset, view.before));
+            offset += view.size();
+        }
+        Ok(Self { stored, positions })
+    }
+
+    /// Returns the receipt of the transaction with this index.
+    ///
+    /// # Errors
+    /// The record is damaged, or lacks the receipt.
+    pub fn get(&self, index: usize) -> Result<ReceiptView<'_>, ReadError> {
+        let number = self.stored.number;
+        let missing = || damaged(number)(RecordError::Receipt { index, problem: "it is missing" });
+        let &(offset, mut totals) = self.positions.get(index).ok_or_else(missing)?;
+        ReceiptView::read(number, &mut &self.stored.receipts[offset..], &mut totals)
+            .map_err(damaged(number))
+    }
+
+    /// See [`StoredReceipts::iter`].
+    pub fn iter(&self) -> impl Iterator<Item = Result<ReceiptView<'_>, ReadError>> {
+        self.stored.iter()
+    }
+
+    /// Returns the memory that the receipts take, in bytes.
+    #[must_use]
+    pub fn size(&self) -> usize {
+        let positions = self.positions.capacity() * size_of::<(usize, Totals)>();
+        self.stored.header.len() + self.stored.receipts.len() + positions
+    }
+}
+
 /// The sums over the earlier receipts of a block.
 #[derive(Clone, Copy, Debug, Default)]
 struct Totals {
@@ -104,6 +158,8 @@ pub struct ReceiptView<'a> {
     pub sender: Address,
     /// See [`ExecutedReceipt::contract_address`].
     pub contract_address: Option<Address>,
+    /// The gas that this transaction used.
+    pub gas_used: u64,
     number: u64,
     before: Totals,
     /// The RLP of the whole receipt.
@@ -128,7 +184,14 @@ impl<'a> ReceiptView<'a> {
             totals.logs += 1;
         }
         totals.receipts += 1;
-        Ok(Self { sender, contract_address, number, before, encoded, logs })
+        let gas_used = totals.gas.saturating_sub(before.gas);
+        Ok(Self { sender, contract_address, gas_used, number, before, encoded, logs })
+    }
+
+    /// Returns the size of the stored receipt, in bytes.
+    #[must_use]
+    pub const fn size(&self) -> usize {
+        self.encoded.len()
     }
 
     /// Whether the transaction has emitted a log.
@@ -221,8 +284,11 @@ mod tests {
             prop_assert_eq!(stored.header().unwrap(), (header.hash_slow(), header));
             prop_assert_eq!(stored.iter().count(), record.receipts.receipts.len());
             let mut first_log = 0;
-            for (view, expected) in stored.iter().zip(&record.receipts.receipts) {
-                let (view, mut logs) = (view.unwrap(), Vec::new());
+            let indexed = IndexedReceipts::new(stored.clone()).unwrap();
+            prop_assert!(indexed.get(record.receipts.receipts.len()).is_err());
+            for (index, expected) in record.receipts.receipts.iter().enumerate() {
+                let (view, mut logs) = (indexed.get(index).unwrap(), Vec::new());
+                prop_assert_eq!(view.gas_used, expected.gas_used);
                 prop_assert_eq!(&view.decode().unwrap(), expected);
                 prop_assert_eq!(view.sender, expected.sender);
                 prop_assert_eq!(view.contract_address, expected.contract_address);

@@ -51,6 +51,7 @@ impl EvmReader {
         let mut executor = block_executor(&mut state, spec, header, transactions.len());
         executor.apply_pre_execution_changes().map_err(|error| failed(&error))?;
         for raw in transactions.iter() {
+            self.cancellation.check()?;
             let tx = recover(raw).map_err(|reason| not_repeatable(&keccak256(raw), &reason))?;
             executor.execute_transaction(&tx).map_err(|it| not_repeatable(&keccak256(raw), &it))?;
         }

@@ -388,6 +388,25 @@ async fn the_other_tracers_answer() {
 }
 
 #[tokio::test]
+async fn reads_of_several_executions_stop_when_they_are_cancelled() {
+    let (node, payload, probe, _) = traced().await;
+    let (header, transactions) = (payload.decode_header().unwrap(), &payload.transactions);
+    let request = ask(4, 2, probe, &nestedCall { value: U256::from(8) });
+    let (reader, guard) = node.reader().cancellable();
+    let errors = || {
+        [
+            reader.estimate_gas(request.clone()).err(),
+            reader.create_access_list(request.clone()).err(),
+            reader.trace_block(&header, transactions, None, &options("{}")).err(),
+            reader.witness(&header, transactions).err(),
+        ]
+    };
+    assert_eq!(errors(), [const { None }; 4]);
+    drop(guard);
+    assert_eq!(errors(), [const { Some(CallError::Read(ReadError::Cancelled)) }; 4]);
+}
+
+#[tokio::test]
 async fn calls_can_be_traced() {
     let (node, _, probe, child) = traced().await;
     let request = ask(4, 2, probe, &nestedCall { value: U256::from(8) });

@@ -10,9 +10,9 @@ use alloy::{
     eips::{Decodable2718 as _, eip4895::Withdrawals},
     rpc::types::{Block, BlockTransactions, Transaction},
 };
-use alloy_primitives::{Address, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use alloy_rlp::Encodable as _;
-use ande_execution::BlockReceipts;
+use ande_execution::IndexedReceipts;
 use ande_primitives::{Commit, Height, Transactions};
 
 use super::{
@@ -23,6 +23,8 @@ use crate::{RpcError, context::Context};
 
 /// Blocks with more transactions are converted off the async threads.
 const INLINE_TRANSACTIONS: usize = 16;
+/// So are blocks that take more memory.
+const INLINE_BYTES: usize = 64 << 10;
 /// Bytes of stored blocks read at once while headers are gathered.
 const CHUNK_BYTES: usize = 8 << 20;
 
@@ -31,6 +33,14 @@ const CHUNK_BYTES: usize = 8 << 20;
 pub(crate) struct Body {
     pub(crate) sealed: Arc<Sealed>,
     pub(crate) transactions: Transactions,
+}
+
+impl Body {
+    /// Returns the memory that the block takes with the hashes of its transactions, in bytes.
+    fn size(&self) -> usize {
+        let one = |raw: &Bytes| raw.len() + size_of::<(Bytes, B256)>();
+        size_of::<Sealed>() + self.transactions.iter().map(one).sum::<usize>()
+    }
 }
 
 impl Context {
@@ -112,11 +122,19 @@ impl Context {
             let sealed = Sealed::new(self.genesis_hash, eth_header(&self.services.info.genesis)?);
             return Ok(Some(Body { sealed, transactions: Transactions::default() }));
         }
-        let commit = self.commit_at(height).await?;
-        commit.map(|commit| self.body_of(commit)).transpose()
+        // An error of `None` says that the block is not stored, which the cache must not remember.
+        let load = async {
+            let body = self.body_of(self.commit_at(height).await?.ok_or(None)?)?;
+            let size = body.size();
+            Ok((body, size))
+        };
+        match self.bodies.get(height.0, load).await {
+            Ok(body) => Ok(Some(body)),
+            Err(error) => Option::map_or(error, Ok(None), Err),
+        }
     }
 
-    fn body_of(&self, commit: Commit) -> Result<Body, RpcError> {
+    pub(crate) fn body_of(&self, commit: Commit) -> Result<Body, RpcError> {
         let block = commit.block;
         let cached = self.headers.get(block.header.height.0);
         let sealed = match cached.filter(|sealed| sealed.hash == block.header.execution_hash) {
@@ -131,11 +149,11 @@ impl Context {
     pub(crate) async fn receipts_if_any(
         &self,
         number: u64,
-    ) -> Result<Option<Arc<BlockReceipts>>, RpcError> {
+    ) -> Result<Option<Arc<IndexedReceipts>>, RpcError> {
         if self.services.evm.is_none() {
             return Ok(None);
         }
-        match self.receipts(number).await {
+        match self.indexed_receipts(number).await {
             Ok(receipts) => Ok(Some(receipts)),
             // Old blocks outlive their receipts.
             Err(RpcError::Failed(_) | RpcError::Pruned(_)) => Ok(None),
@@ -149,13 +167,14 @@ impl Context {
         height: Height,
         full: bool,
     ) -> Result<Option<TimedBlock>, RpcError> {
-        let _block = if full { self.block_reads.acquire().await.ok() } else { None };
+        let _block = if full { Some(self.block_reads.acquire().await) } else { None };
         let Some(body) = self.body(height).await? else { return Ok(None) };
-        if !full || body.transactions.len() <= INLINE_TRANSACTIONS {
+        if !full || (body.transactions.len() <= INLINE_TRANSACTIONS && body.size() <= INLINE_BYTES)
+        {
             return Ok(Some(body.sealed.timed_block(eth_block(&body, full, |_| None)?)));
         }
         let receipts = self.receipts_if_any(height.0).await?;
-        let sender = move |index: usize| Some(receipts.as_ref()?.receipts.get(index)?.sender);
+        let sender = move |index: usize| Some(receipts.as_ref()?.get(index).ok()?.sender);
         let block = move || Ok(body.sealed.timed_block(eth_block(&body, true, sender)?));
         self.heavy_reads.run(block).await.map(Some)
     }

@@ -1,11 +1,13 @@
 //! The task that prepares each new block for the feed.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::HashSet, sync::Arc, time::Duration};
 
+use alloy_primitives::B256;
+use ande_execution::IndexedReceipts;
 use ande_primitives::Height;
 use tokio_util::sync::CancellationToken;
 
-use super::feed::Fresh;
+use super::{BlockLogs, Body, Feed, Sealed, feed::Fresh};
 use crate::{RpcError, context::Context};
 
 /// Interval at which the task checks whether a stored block is applied.
@@ -32,25 +34,39 @@ pub(crate) async fn feed(context: Arc<Context>, shutdown: CancellationToken) {
                 tokio::time::sleep(APPLY_POLL).await;
             }
             context.feed.note(next);
-            // Without a listener there is nothing to prepare.
-            if context.feed.listeners.receiver_count() > 0 {
-                match prepare(&context, next).await {
-                    Ok(Some(fresh)) => drop(context.feed.listeners.send(Arc::new(fresh))),
-                    Ok(None) => tracing::error!(height = next.0, "a new block is not stored"),
-                    Err(error) => {
-                        tracing::error!(height = next.0, %error, "a new block cannot be read");
-                    }
-                }
+            if let Err(error) = send(&context, next).await {
+                tracing::error!(height = next.0, %error, "a new block cannot be read");
             }
             last = next;
         }
     }
 }
 
-async fn prepare(context: &Context, height: Height) -> Result<Option<Fresh>, RpcError> {
-    let Some(body) = context.body(height).await? else { return Ok(None) };
-    let receipts = context.receipts_if_any(height.0).await?;
-    let hashes = body.transactions.hashes().to_vec();
-    let index = hashes.iter().copied().collect();
-    Ok(Some(Fresh { sealed: body.sealed, hashes, index, receipts }))
+/// Prepares a block for the channels that have listeners.
+async fn send(context: &Context, height: Height) -> Result<(), RpcError> {
+    let Feed { blocks, logs, .. } = &context.feed;
+    if !blocks.has_listeners() && !logs.has_listeners() {
+        return Ok(());
+    }
+    let body = context.body(height).await?.ok_or_else(RpcError::header_not_found)?;
+    if blocks.has_listeners() {
+        let hashes: HashSet<_> = body.transactions.hashes().iter().copied().collect();
+        let bytes = size_of::<Sealed>() + hashes.capacity() * size_of::<B256>();
+        blocks.send(height, Fresh { sealed: body.sealed.clone(), hashes }, bytes);
+    }
+    if logs.has_listeners() {
+        let receipts = context.indexed_receipts(height.0).await?;
+        let block = context.state_reads.run(move || logs_of(body, &receipts)).await?;
+        let bytes = block.size();
+        logs.send(height, block, bytes);
+    }
+    Ok(())
+}
+
+fn logs_of(body: Body, receipts: &IndexedReceipts) -> Result<BlockLogs, RpcError> {
+    let mut logs = Vec::new();
+    for (index, receipt) in receipts.iter().enumerate() {
+        logs.extend(receipt?.decode()?.receipt.logs.into_iter().map(|log| (index, log)));
+    }
+    Ok(BlockLogs::new(body.sealed, body.transactions.hashes().to_vec(), logs))
 }

@@ -47,10 +47,31 @@ impl LogFilter {
         Query::logs(self.address.iter(), self.topics.iter().map(|topic| topic.iter()))
     }
 
-    fn matches(&self, log: &alloy_primitives::Log) -> bool {
+    pub(super) fn matches(&self, log: &alloy_primitives::Log) -> bool {
         log.topics().len() >= self.positions
             && self.matches_address(log.address)
             && self.matches_topics(log.topics())
+    }
+}
+
+impl Sealed {
+    /// Returns a log of this block in Ethereum's form, given the index and hash of its transaction.
+    pub(crate) fn log(
+        &self,
+        (index, hash): (u64, B256),
+        log_index: u64,
+        inner: alloy_primitives::Log,
+    ) -> Log {
+        Log {
+            inner,
+            block_hash: Some(self.hash),
+            block_number: Some(self.header.number),
+            block_timestamp: Some(self.header.timestamp),
+            transaction_hash: Some(hash),
+            transaction_index: Some(index),
+            log_index: Some(log_index),
+            removed: false,
+        }
     }
 }
 
@@ -75,21 +96,11 @@ pub(crate) fn matching_logs(
 pub(crate) fn logs_of(
     filter: &LogFilter,
     sealed: &Sealed,
-    (index, hash): (u64, B256),
+    transaction: (u64, B256),
     executed: &ExecutedReceipt,
     first_log: u64,
 ) -> impl Iterator<Item = Timed<Log>> + Send {
     let logs = executed.receipt.logs.iter().zip(first_log..);
-    logs.filter(|(log, _)| filter.matches(log)).map(move |(log, log_index)| {
-        sealed.timed(Log {
-            inner: log.clone(),
-            block_hash: Some(sealed.hash),
-            block_number: Some(sealed.header.number),
-            block_timestamp: Some(sealed.header.timestamp),
-            transaction_hash: Some(hash),
-            transaction_index: Some(index),
-            log_index: Some(log_index),
-            removed: false,
-        })
-    })
+    logs.filter(|(log, _)| filter.matches(log))
+        .map(move |(log, index)| sealed.timed(sealed.log(transaction, index, log.clone())))
 }

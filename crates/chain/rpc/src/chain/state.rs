@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
-use ande_execution::{BlockReceipts, EvmReader};
+use ande_execution::{BlockReceipts, EvmReader, IndexedReceipts, ReadError, StoredReceipts};
 
 use super::Reference;
 use crate::{RpcError, context::Context};
@@ -43,13 +43,13 @@ impl Context {
         self.state_reads.run(move || work(&evm)).await
     }
 
-    /// A read that may take long.
+    /// A read that may take long. It stops early if the call is dropped.
     pub(crate) async fn read_heavy<T, W>(&self, work: W) -> Result<T, RpcError>
     where
         T: Send + 'static,
         W: FnOnce(&EvmReader) -> Result<T, RpcError> + Send + 'static,
     {
-        let evm = self.evm()?.clone();
+        let (evm, _guard) = self.evm()?.cancellable();
         self.heavy_reads.run(move || work(&evm)).await
     }
 
@@ -63,7 +63,7 @@ impl Context {
         if number >= self.read(|evm| Ok(evm.retention()?.oldest_trie)).await? {
             return self.read_heavy(work).await;
         }
-        let evm = self.evm()?.clone();
+        let (evm, _guard) = self.evm()?.cancellable();
         self.trie_rebuilds.run(move || work(&evm)).await
     }
 
@@ -73,20 +73,32 @@ impl Context {
         Ok(self.services.store.oldest().await?.0.max(receipts))
     }
 
-    /// Receipts of a block that clients see.
+    /// Returns the receipts of a block that clients see, without decoding their logs.
+    pub(crate) async fn indexed_receipts(
+        &self,
+        number: u64,
+    ) -> Result<Arc<IndexedReceipts>, RpcError> {
+        let load = self.read(move |evm| {
+            let receipts = IndexedReceipts::new(stored(evm, number)?)?;
+            let size = receipts.size();
+            Ok((Arc::new(receipts), size))
+        });
+        self.receipt_cache.get(number, load).await
+    }
+
+    /// Decodes all receipts of a block that clients see. The caller holds a permit of `block_reads`
+    /// or `heavy_reads`.
     pub(crate) async fn receipts(&self, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
         self.read(move |evm| receipts_of(evm, number)).await
     }
 }
 
-/// Receipts of a block that clients see, on a thread that may block.
+/// Decodes all receipts of a block that clients see, on a thread that may block.
 pub(crate) fn receipts_of(evm: &EvmReader, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
-    match evm.receipts(number)? {
-        Some(receipts) => Ok(receipts),
-        None if number == 0 => Ok(Arc::default()),
-        None => {
-            tracing::error!(number, "the receipts of a block are missing");
-            Err(RpcError::Internal("the receipts of the block are missing"))
-        }
-    }
+    let receipts = stored(evm, number)?.iter().map(|it| it?.decode()).collect::<Result<_, _>>()?;
+    Ok(Arc::new(BlockReceipts { receipts, requests: Vec::new() }))
+}
+
+fn stored(evm: &EvmReader, number: u64) -> Result<StoredReceipts, ReadError> {
+    if number == 0 { Ok(StoredReceipts::default()) } else { evm.stored_receipts(number) }
 }

@@ -9,13 +9,13 @@ use std::{
 use alloy::rpc::types::Log;
 use ande_execution::EvmReader;
 use ande_primitives::Height;
-use tokio::sync::OwnedSemaphorePermit;
 
 use crate::{
     RpcError, RpcLimits,
     chain::{LOG_OVERHEAD, LogFilter, Sealed, Timed, json_size, logs_of, matching_logs},
     context::Context,
     index::{BlockSummary, Order, Search, Step},
+    reads::Permit,
 };
 
 /// Number of index steps after which a search lets its timeout take effect.
@@ -55,6 +55,7 @@ pub(crate) async fn find(
             Pause::Done => break,
         }
     }
+    collector.permit.release_after_encoding();
     Ok(collector.found)
 }
 
@@ -81,7 +82,7 @@ struct Collector {
     found: Found,
     /// The permit for a heavy read. A search keeps at most one core busy, and holds the permit
     /// until its thread ends, even if the client has left.
-    _permit: Option<OwnedSemaphorePermit>,
+    permit: Permit,
 }
 
 impl Collector {
@@ -95,7 +96,7 @@ impl Collector {
             reads_left: limits.log_blocks.saturating_add(1),
             bytes: 0,
             found: Found { logs: Vec::new(), stopped_before: None },
-            _permit: context.heavy_reads.permit().await,
+            permit: context.heavy_reads.permit().await,
         }
     }
 
@@ -144,7 +145,9 @@ impl Collector {
                 continue;
             }
             let number = sealed.header.number;
-            let Some(body) = context.body(Height(number)).await? else { break };
+            // A scan must not evict the blocks of other clients from the cache.
+            let Some(commit) = context.commit_at(Height(number)).await? else { break };
+            let body = context.body_of(commit)?;
             let receipts = context.receipts(number).await?;
             let (filter, too_many) = (self.filter.clone(), self.too_many());
             let logs = on_thread(move || {

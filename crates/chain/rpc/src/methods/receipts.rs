@@ -2,22 +2,20 @@
 
 use std::sync::Arc;
 
-use alloy::{
-    consensus::Transaction as _,
-    rpc::types::{Log, TransactionReceipt},
-};
+use alloy::{consensus::Transaction as _, rpc::types::TransactionReceipt};
 use alloy_primitives::B256;
-use ande_execution::{BlockReceipts, ExecutedReceipt};
+use ande_execution::{BlockReceipts, ExecutedReceipt, IndexedReceipts};
 
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Located, Sealed, TimedReceipt, envelope, locate},
+    chain::{Body, Sealed, TimedReceipt, envelope, locate, receipts_of},
     context::Context,
 };
 
-/// A receipt with more logs is a heavy read, because they are hashed for its bloom filter. Others do not wait for a place.
-const FEW_LOGS: usize = 100;
+/// A stored receipt of more bytes is a heavy read, because its logs are hashed for its Bloom filter.
+/// A smaller one does not wait for a thread.
+const SMALL_RECEIPT_BYTES: usize = 16 << 10;
 
 pub(crate) async fn get_transaction_receipt(
     context: Arc<Context>,
@@ -31,26 +29,24 @@ pub(crate) async fn receipt(
     context: &Context,
     hash: B256,
 ) -> Result<Option<TimedReceipt>, RpcError> {
-    {
-        let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
-        let executed = receipts.receipts.get(located.index as usize);
-        if executed.is_none_or(|it| it.receipt.logs.len() <= FEW_LOGS) {
-            return convert(&located, &receipts).map(Some);
-        }
-    }
-    // Loaded again, so that the block does not stay in memory while the call waits.
-    let _block = context.block_reads.acquire().await;
-    let Some((located, receipts)) = load(context, hash).await? else { return Ok(None) };
-    context.heavy_reads.run(move || convert(&located, &receipts).map(Some)).await
-}
-
-async fn load(
-    context: &Context,
-    hash: B256,
-) -> Result<Option<(Located, Arc<BlockReceipts>)>, RpcError> {
     let Some(located) = locate(context, hash).await? else { return Ok(None) };
-    let receipts = context.receipts(located.height.0).await?;
-    Ok(Some((located, receipts)))
+    // The call holds neither the block nor its receipts while it waits.
+    let (sealed, index) = (located.sealed.clone(), located.index as usize);
+    let (number, raw) = (located.height.0, located.raw.to_vec());
+    drop(located);
+    let convert = move |receipts: &IndexedReceipts| {
+        let stored = receipts.get(index)?;
+        let receipt = eth_receipt(&sealed, &stored.decode()?, index, &raw, stored.first_log())?;
+        Ok(Some(sealed.timed_receipt(receipt)))
+    };
+    let receipts = context.indexed_receipts(number).await?;
+    if receipts.get(index)?.size() <= SMALL_RECEIPT_BYTES {
+        return convert(&receipts);
+    }
+    drop(receipts);
+    let _block = context.block_reads.acquire().await;
+    let receipts = context.indexed_receipts(number).await?;
+    context.heavy_reads.run(move || convert(&receipts)).await
 }
 
 pub(crate) async fn get_block_receipts(
@@ -60,11 +56,9 @@ pub(crate) async fn get_block_receipts(
     let Some(height) = context.eth_height(args.block(0)?).await? else { return Ok(None) };
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
-    let receipts = context.receipts(height.0).await?;
     context
-        .heavy_reads
-        .run(move || {
-            let receipts = all(&body, &receipts)?.into_iter();
+        .read_heavy(move |evm| {
+            let receipts = all(&body, &*receipts_of(evm, height.0)?)?.into_iter();
             Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
         })
         .await
@@ -84,14 +78,6 @@ pub(crate) fn all(
             Ok(receipt)
         })
         .collect()
-}
-
-fn convert(located: &Located, receipts: &BlockReceipts) -> Result<TimedReceipt, RpcError> {
-    let index = located.index as usize;
-    let before = receipts.receipts.iter().take(index);
-    let first_log = before.map(|entry| entry.receipt.logs.len() as u64).sum();
-    let receipt = convert_at(&located.sealed, receipts, index, &located.raw, first_log)?;
-    Ok(located.sealed.timed_receipt(receipt))
 }
 
 fn convert_at(
@@ -121,16 +107,7 @@ pub(crate) fn eth_receipt(
     let hash = *transaction.tx_hash();
     let mut log_index = first_log;
     let inner = executed.envelope().map_logs(|log| {
-        let log = Log {
-            inner: log,
-            block_hash: Some(sealed.hash),
-            block_number: Some(sealed.header.number),
-            block_timestamp: Some(sealed.header.timestamp),
-            transaction_hash: Some(hash),
-            transaction_index: Some(index as u64),
-            log_index: Some(log_index),
-            removed: false,
-        };
+        let log = sealed.log((index as u64, hash), log_index, log);
         log_index += 1;
         log
     });

@@ -3,7 +3,7 @@
 //! That happens in the deposit transaction, or in any later block if the recipient used up the gas.
 
 use alloy::{rpc::types::Filter, sol_types::SolEvent as _};
-use alloy_primitives::{B256, U256};
+use alloy_primitives::{B256, Log, U256};
 use ande_contracts::AndeGate::{Received, SentBack};
 use ande_execution::GATE;
 use ande_l1::stored_return;
@@ -19,15 +19,12 @@ pub(super) async fn returned_as(
     arrived_in: u64,
     latest: u64,
 ) -> Result<Option<u64>, RpcError> {
-    if let Some(receipts) = context.receipts_if_any(arrived_in).await? {
-        let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-        for log in logs.filter(|log| log.address == GATE) {
-            if Received::decode_log(log).is_ok_and(|it| it.number == number && it.delivered) {
-                return Ok(None);
-            }
-            if let Some(event) = SentBack::decode_log(log).ok().filter(|it| it.number == number) {
-                return Ok(Some(event.withdrawal));
-            }
+    for log in gate_logs(context, arrived_in).await? {
+        if Received::decode_log(&log).is_ok_and(|it| it.number == number && it.delivered) {
+            return Ok(None);
+        }
+        if let Some(event) = SentBack::decode_log(&log).ok().filter(|it| it.number == number) {
+            return Ok(Some(event.withdrawal));
         }
     }
     // A return is stored before its receipt is pruned, so reading in this order misses none.
@@ -51,8 +48,26 @@ pub(super) async fn failed_on_arrival(
     number: u64,
     arrived_in: u64,
 ) -> Result<bool, RpcError> {
-    let Some(receipts) = context.receipts_if_any(arrived_in).await? else { return Ok(false) };
-    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-    let mut events = logs.filter(|log| log.address == GATE).flat_map(Received::decode_log);
+    let logs = gate_logs(context, arrived_in).await?;
+    let mut events = logs.iter().flat_map(Received::decode_log);
     Ok(events.any(|it| it.number == number && !it.delivered))
+}
+
+/// Returns the gate's logs in a block, or none if the block's receipts are pruned.
+async fn gate_logs(context: &Context, block: u64) -> Result<Vec<Log>, RpcError> {
+    let _block = context.block_reads.acquire().await;
+    let Some(receipts) = context.receipts_if_any(block).await? else { return Ok(Vec::new()) };
+    let read = move || {
+        let mut logs = Vec::new();
+        for receipt in receipts.iter() {
+            let (receipt, mut has_any) = (receipt?, false);
+            receipt.for_each_log(|address, _| has_any |= *address == GATE)?;
+            if has_any {
+                let all = receipt.decode()?.receipt.logs;
+                logs.extend(all.into_iter().filter(|log| log.address == GATE));
+            }
+        }
+        Ok(logs)
+    };
+    context.state_reads.run(read).await
 }

@@ -73,12 +73,11 @@ pub(crate) async fn send_raw_transaction_sync(
         Some(millis) => Duration::from_millis(millis),
     };
     let wait = wait.min(limits.max_sync_wait);
-    let place = context.sync_waits.clone().try_acquire_owned();
-    let Ok(_place) = place else {
+    let Some(_place) = context.sync_waits.try_acquire(1) else {
         return Err(RpcError::Unavailable("too many clients wait for receipts".into()));
     };
     // Watched from before the submission on, so that no block is missed.
-    let mut blocks = context.feed.subscribe();
+    let mut blocks = context.feed.blocks.subscribe();
     // The submission counts: on a follower it may take seconds, and the call would end without the hash.
     let (deadline, mut is_late) = (Instant::now() + wait, false);
     let hash = take(&context, raw).await?;
@@ -98,7 +97,8 @@ pub(crate) async fn send_raw_transaction_sync(
         let may_be_included = async {
             loop {
                 match blocks.recv().await {
-                    Ok(block) if !block.contains(&hash) => {}
+                    Ok((_, block))
+                        if block.upgrade().is_some_and(|it| !it.hashes.contains(&hash)) => {}
                     Ok(_) | Err(RecvError::Lagged(_)) => return Ok(()),
                     Err(RecvError::Closed) => {
                         return Err(RpcError::Unavailable("the node is stopping".into()));

@@ -1,6 +1,10 @@
 //! `eth_subscribe`: pushed to WebSocket clients that keep up.
 
-use std::{cmp::Ordering, sync::Arc, time::Duration};
+use std::{
+    cmp::Ordering,
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use alloy::rpc::types::{
     SyncStatus,
@@ -9,17 +13,14 @@ use alloy::rpc::types::{
 use alloy_primitives::B256;
 use ande_net::http_server::{Hangup, Unsent};
 use ande_primitives::Height;
-use ande_util::telemetry::{Metrics, SubscriptionEndLabels, TopicLabels};
+use ande_util::telemetry::{SubscriptionEndLabels, TopicLabels};
 use jsonrpsee::{
     Extensions, PendingSubscriptionSink, SubscriptionSink,
     core::{SubscriptionError, traits::IdProvider},
     types::{Params, SubscriptionId},
 };
 use serde::Serialize;
-use tokio::sync::{
-    SemaphorePermit,
-    broadcast::{self, error::RecvError},
-};
+use tokio::sync::broadcast::{self, error::RecvError};
 
 use super::{
     args::{Args, invalid},
@@ -27,8 +28,9 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Fresh, LogFilter, eth_transaction},
+    chain::{BlockLogs, Fresh, Listener, LogFilter, Matches, eth_transaction},
     context::Context,
+    reads::{Caller, Permit},
 };
 
 /// Interval for checking whether the node is still syncing.
@@ -63,8 +65,8 @@ impl Context {
 
 /// The topic of a subscription.
 enum Topic {
-    Heads,
-    Logs(Box<LogFilter>),
+    Heads(Blocks<Fresh>),
+    Logs(Blocks<BlockLogs>, Box<LogFilter>),
     Transactions { arrivals: broadcast::Receiver<B256>, full: bool },
     Syncing,
 }
@@ -72,19 +74,20 @@ enum Topic {
 impl Topic {
     const fn name(&self) -> &'static str {
         match self {
-            Self::Heads => HEADS,
-            Self::Logs(_) => LOGS,
+            Self::Heads(_) => HEADS,
+            Self::Logs(..) => LOGS,
             Self::Transactions { .. } => TRANSACTIONS,
             Self::Syncing => SYNCING,
         }
     }
 }
 
+/// Reads the parameters and starts to listen, so that the client misses nothing after the response.
 fn topic(context: &Context, params: &Params<'_>) -> Result<Topic, RpcError> {
     let args = Args::parse(params, 2)?;
     let name: String = args.required(0)?;
     match name.as_str() {
-        HEADS => Ok(Topic::Heads),
+        HEADS => Ok(Topic::Heads(Blocks::new(context.feed.blocks.subscribe(), context))),
         LOGS if context.services.evm.is_some() => {
             let filter = match args.get(1) {
                 Some(filter) => logs::parse(filter, 1)?,
@@ -95,7 +98,7 @@ fn topic(context: &Context, params: &Params<'_>) -> Result<Topic, RpcError> {
                 let text = "logs are pushed when they are certified; eth_newFilter waits for safe and finalized";
                 return Err(invalid(1, text));
             }
-            Ok(Topic::Logs(Box::new(filter)))
+            Ok(Topic::Logs(Blocks::new(context.feed.logs.subscribe(), context), Box::new(filter)))
         }
         TRANSACTIONS => {
             let full = match args.get(1) {
@@ -112,12 +115,12 @@ fn topic(context: &Context, params: &Params<'_>) -> Result<Topic, RpcError> {
     }
 }
 
-/// Counts a subscription towards the limit of all clients.
-fn admit(context: &Context, topic: Topic) -> Result<(Topic, SemaphorePermit<'_>), RpcError> {
-    let weight = if let Topic::Logs(filter) = &topic { filter.weight() } else { 1 };
-    match context.subscriptions.try_acquire_many(u32::try_from(weight).unwrap_or(u32::MAX)) {
-        Ok(permit) => Ok((topic, permit)),
-        Err(_) => Err(RpcError::TooLarge("too many subscriptions".into())),
+/// Counts a subscription towards the limits of all clients and of its address.
+fn admit(context: &Context, topic: Topic) -> Result<(Topic, Permit), RpcError> {
+    let weight = if let Topic::Logs(_, filter) = &topic { filter.weight() } else { 1 };
+    match context.subscriptions.try_acquire(weight) {
+        Some(permit) => Ok((topic, permit)),
+        None => Err(RpcError::TooLarge("too many subscriptions".into())),
     }
 }
 
@@ -147,7 +150,17 @@ impl Ended {
 }
 
 /// Serves one subscription until the client leaves, lags behind or the node stops.
-pub(crate) async fn subscribe(
+pub(crate) fn subscribe(
+    params: Params<'static>,
+    pending: PendingSubscriptionSink,
+    context: Arc<Context>,
+    socket: Extensions,
+) -> impl Future<Output = Result<(), SubscriptionError>> {
+    // The library runs the future in a task of its own.
+    Caller::current().scope(serve(params, pending, context, socket))
+}
+
+async fn serve(
     params: Params<'static>,
     pending: PendingSubscriptionSink,
     context: Arc<Context>,
@@ -167,26 +180,18 @@ pub(crate) async fn subscribe(
             return Ok(());
         }
     };
-    // Before the client hears that it is subscribed, so that it misses nothing after it.
-    let feed = context.feed.subscribe();
-    let blocks = Blocks { seen: context.heads().latest, feed };
     let sink = pending.accept().await?;
     let client = Client::new(sink, unsent, &context, &topic);
     let ended = tokio::select! {
         () = client.sink.closed() => return Ok(()),
         ended = async {
-            match topic {
-                Topic::Heads => heads(&client, blocks).await,
-                Topic::Logs(filter) => matching_logs(&client, blocks, &filter).await,
-                Topic::Transactions { arrivals, full } => {
-                    drop(blocks);
-                    transactions(&client, &context, arrivals, full).await
-                }
-                Topic::Syncing => {
-                    drop(blocks);
-                    syncing(&client, &context).await
-                }
-            }
+            let Err(ended) = match topic {
+                Topic::Heads(blocks) => heads(&client, blocks).await,
+                Topic::Logs(blocks, filter) => matching_logs(&client, blocks, &filter).await,
+                Topic::Transactions { arrivals, full } => transactions(&client, arrivals, full).await,
+                Topic::Syncing => syncing(&client).await,
+            };
+            ended
         } => ended,
     };
     // A message to who has just unsubscribed fails too.
@@ -205,33 +210,44 @@ pub(crate) async fn subscribe(
 struct Client {
     sink: SubscriptionSink,
     unsent: Unsent,
-    patience: Duration,
-    metrics: Metrics,
+    context: Arc<Context>,
     labels: TopicLabels,
 }
 
 impl Drop for Client {
     fn drop(&mut self) {
-        self.metrics.rpc_subscriptions.dec(&self.labels);
+        self.context.services.metrics.rpc_subscriptions.dec(&self.labels);
     }
 }
 
 impl Client {
-    fn new(sink: SubscriptionSink, unsent: Unsent, context: &Context, topic: &Topic) -> Self {
-        let (labels, metrics) = (TopicLabels::new(topic.name()), context.services.metrics.clone());
-        metrics.rpc_subscriptions.inc(&labels);
-        Self { sink, unsent, patience: context.services.limits.slow_client, metrics, labels }
+    fn new(sink: SubscriptionSink, unsent: Unsent, context: &Arc<Context>, topic: &Topic) -> Self {
+        let labels = TopicLabels::new(topic.name());
+        context.services.metrics.rpc_subscriptions.inc(&labels);
+        Self { sink, unsent, context: context.clone(), labels }
     }
 
-    async fn tell(&self, message: &impl Serialize) -> Result<(), Ended> {
-        let message = serde_json::value::to_raw_value(message).map_err(|error| {
+    /// Sends the notification that `prepare` returns, if any. Subscriptions take turns at preparing
+    /// and encoding, so that thousands of them cannot queue ahead of other clients' calls.
+    async fn notify<T: Serialize>(
+        &self,
+        prepare: impl FnOnce() -> Result<Option<T>, Ended>,
+    ) -> Result<(), Ended> {
+        let turn = self.context.notifying.acquire().await;
+        let Some(message) = prepare()?.map(|it| serde_json::value::to_raw_value(&it)) else {
+            return Ok(());
+        };
+        drop(turn);
+        let message = message.map_err(|error| {
             tracing::error!(%error, "a notification cannot be encoded");
             Ended::Failed
         })?;
+        let services = &self.context.services;
         let admitted = self.unsent.admit(message.get().len()).ok_or(Ended::Full)?;
-        self.sink.send_timeout(message, self.patience).await.map_err(|_| Ended::TooSlow)?;
+        let sent = self.sink.send_timeout(message, services.limits.slow_client).await;
+        sent.map_err(|_| Ended::TooSlow)?;
         admitted.queued();
-        self.metrics.rpc_notifications.inc(&self.labels);
+        services.metrics.rpc_notifications.inc(&self.labels);
         Ok(())
     }
 }
@@ -244,21 +260,25 @@ const fn lost(error: &RecvError) -> Ended {
 }
 
 /// Blocks that are new to a subscriber.
-struct Blocks {
+struct Blocks<T> {
     /// The last block reported. Initially the head at subscription time, so blocks that the client
     /// could already request are not reported.
     seen: Height,
-    feed: broadcast::Receiver<Arc<Fresh>>,
+    feed: Listener<T>,
 }
 
-impl Blocks {
-    async fn next(&mut self) -> Result<Arc<Fresh>, Ended> {
+impl<T> Blocks<T> {
+    fn new(feed: Listener<T>, context: &Context) -> Self {
+        Self { seen: context.heads().latest, feed }
+    }
+
+    async fn next(&mut self) -> Result<Weak<T>, Ended> {
         loop {
-            let block = self.feed.recv().await.map_err(|error| lost(&error))?;
-            match Height(block.sealed.header.number).cmp(&self.seen.next()) {
+            let (height, block) = self.feed.recv().await.map_err(|error| lost(&error))?;
+            match height.cmp(&self.seen.next()) {
                 Ordering::Less => {}
                 Ordering::Equal => {
-                    self.seen = self.seen.next();
+                    self.seen = height;
                     return Ok(block);
                 }
                 // The feed could not read a block, and a client cannot see that logs are missing.
@@ -268,71 +288,64 @@ impl Blocks {
     }
 }
 
-async fn heads(client: &Client, mut blocks: Blocks) -> Ended {
+async fn heads(client: &Client, mut blocks: Blocks<Fresh>) -> Result<!, Ended> {
     loop {
-        let block = match blocks.next().await {
-            Ok(block) => block,
-            Err(ended) => return ended,
+        let block = blocks.next().await?;
+        let header = || {
+            let Fresh { sealed, .. } = &*block.upgrade().ok_or(Ended::Lagging)?;
+            Ok(Some(sealed.timed_header(sealed.rpc_header(None))))
         };
-        if let Err(ended) =
-            client.tell(&block.sealed.timed_header(block.sealed.rpc_header(None))).await
-        {
-            return ended;
-        }
+        client.notify(header).await?;
     }
 }
 
-async fn matching_logs(client: &Client, mut blocks: Blocks, filter: &LogFilter) -> Ended {
+async fn matching_logs(
+    client: &Client,
+    mut blocks: Blocks<BlockLogs>,
+    filter: &LogFilter,
+) -> Result<!, Ended> {
     loop {
-        let block = match blocks.next().await {
-            Ok(block) => block,
-            Err(ended) => return ended,
-        };
-        for log in block.logs(filter) {
-            if let Err(ended) = client.tell(&log).await {
-                return ended;
-            }
+        let (block, mut matches) = (blocks.next().await?, None::<Matches>);
+        while !matches.as_ref().is_some_and(Matches::is_done) {
+            let log = || {
+                let block = block.upgrade().ok_or(Ended::Lagging)?;
+                Ok(matches.get_or_insert_with(|| block.matches(filter)).next(&block, filter))
+            };
+            client.notify(log).await?;
         }
     }
 }
 
 async fn transactions(
     client: &Client,
-    context: &Context,
     mut arrivals: broadcast::Receiver<B256>,
     full: bool,
-) -> Ended {
+) -> Result<!, Ended> {
     loop {
-        let hash = match arrivals.recv().await {
-            Ok(hash) => hash,
-            Err(error) => return lost(&error),
-        };
-        let told = if full {
-            let Some(raw) = context.services.ingress.pending(hash) else { continue };
-            match eth_transaction(&raw, None, None) {
-                Ok(transaction) => client.tell(&transaction).await,
-                Err(_) => return Ended::Failed,
-            }
-        } else {
-            client.tell(&hash).await
-        };
-        if let Err(ended) = told {
-            return ended;
+        let hash = arrivals.recv().await.map_err(|error| lost(&error))?;
+        if !full {
+            client.notify(|| Ok(Some(hash))).await?;
+            continue;
         }
+        let transaction = || {
+            let raw = client.context.services.ingress.pending(hash);
+            raw.map(|raw| eth_transaction(&raw, None, None)).transpose().map_err(|_| Ended::Failed)
+        };
+        client.notify(transaction).await?;
     }
 }
 
-/// Tells the state at once and then every change.
-async fn syncing(client: &Client, context: &Arc<Context>) -> Ended {
-    let mut told = None;
+/// Sends the state at once and then every change.
+async fn syncing(client: &Client) -> Result<!, Ended> {
+    let mut sent = None;
     loop {
-        let status = match eth::syncing(context.clone(), Args::default()).await {
+        let status = match eth::syncing(client.context.clone(), Args::default()).await {
             Ok(SyncStatus::None) => None,
             Ok(SyncStatus::Info(info)) => Some(info),
-            Err(_) => return Ended::Failed,
+            Err(_) => return Err(Ended::Failed),
         };
-        if told != Some(status.is_some()) {
-            told = Some(status.is_some());
+        if sent != Some(status.is_some()) {
+            sent = Some(status.is_some());
             let message = status.map_or(PubSubSyncStatus::Simple(false), |info| {
                 PubSubSyncStatus::Detailed(SyncStatusMetadata {
                     syncing: true,
@@ -341,9 +354,7 @@ async fn syncing(client: &Client, context: &Arc<Context>) -> Ended {
                     highest_block: Some(info.highest_block.saturating_to()),
                 })
             });
-            if let Err(ended) = client.tell(&message).await {
-                return ended;
-            }
+            client.notify(|| Ok(Some(message))).await?;
         }
         tokio::time::sleep(SYNC_POLL).await;
     }

@@ -5,7 +5,6 @@ use std::{collections::HashSet, sync::Arc, time::Duration};
 use ande_net::http_server::Shed;
 use ande_util::telemetry::{MethodLabels, Metrics};
 use jsonrpsee::{server::MethodResponse, types::ErrorObjectOwned};
-use tokio::sync::Semaphore;
 
 use super::parameter_budget::ParameterBudget;
 use crate::{
@@ -13,6 +12,7 @@ use crate::{
     context::Context,
     error_codes,
     methods::{SEND, WAITING},
+    reads::Quota,
 };
 
 /// The methods that submit transactions.
@@ -22,8 +22,8 @@ const WRITES: [&str; 2] = [SEND, WAITING];
 pub(crate) struct Calls {
     pub(crate) methods: HashSet<&'static str>,
     /// Bounds the admitted calls of all clients, because a WebSocket client may pipeline calls.
-    pub(crate) admitted: Semaphore,
-    pub(crate) working: Semaphore,
+    pub(crate) admitted: Quota,
+    pub(crate) working: Quota,
     pub(crate) parameters: ParameterBudget,
     pub(crate) context: Arc<Context>,
 }

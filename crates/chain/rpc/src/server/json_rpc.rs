@@ -27,6 +27,7 @@ use super::{
 use crate::{
     context::Context,
     methods::{HexIds, Table},
+    reads::Quota,
 };
 
 /// A WebSocket that is silent is asked whether it lives.
@@ -61,8 +62,8 @@ pub(super) fn json_rpc(
     let methods = Methods::from(table.module);
     let all = Arc::new(Calls {
         methods: table.names,
-        admitted: Semaphore::new(limits.calls_waiting),
-        working: Semaphore::new(limits.calls_at_once),
+        admitted: Quota::places(limits.calls_waiting),
+        working: Quota::places(limits.calls_at_once),
         parameters: ParameterBudget::new(limits.request_bytes),
         context: context.clone(),
     });
@@ -130,7 +131,7 @@ where
     S: tower::Service<Request, Response = HttpResponse, Error: std::fmt::Display>,
 {
     // Before the body is read: what is refused must cost little.
-    if all.admitted.available_permits() == 0 {
+    if all.admitted.free() == 0 {
         return reject(&all.context, Shed::Calls);
     }
     let most = all.limits().body_bytes;

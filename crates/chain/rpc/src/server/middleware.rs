@@ -18,6 +18,7 @@ use super::{
 use crate::{
     Namespace, error_codes,
     methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
+    reads::Caller,
 };
 
 /// geth's message for a subscription over HTTP.
@@ -75,7 +76,7 @@ where
 
     fn call<'a>(&self, request: Request<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        async move {
+        Caller::from(&self.client).scope(async move {
             let forbidden = this.all.forbids(&request.method);
             let lacks_token = this.lacks_token(&request.method);
             let room = this.room();
@@ -86,18 +87,18 @@ where
                 answer.extensions_mut().insert(Unauthorized);
             }
             answer
-        }
+        })
     }
 
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        async move {
+        Caller::from(&self.client).scope(async move {
             let room = this.room();
             if let Some(batch) = TransactionBatch::detect(&batch, &this.all, &this.own) {
                 return this.queued(this.transactions(batch, &room).await, room);
             }
             this.queued(this.entries(batch, &room).await, room)
-        }
+        })
     }
 
     fn notification<'a>(
@@ -105,10 +106,10 @@ where
         notification: Notification<'a>,
     ) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        async move {
+        Caller::from(&self.client).scope(async move {
             this.without_id(notification).await;
             MethodResponse::notification()
-        }
+        })
     }
 }
 
@@ -247,8 +248,8 @@ where
         } else if self.lacks_token(&request.method) {
             failure(id.clone(), error_codes::FAILED, NEEDS_TOKEN.into())
         } else if known.is_some() {
-            match (self.own.try_acquire(), self.all.admitted.try_acquire()) {
-                (Ok(_own), Ok(_admitted)) => self.limited(id.clone(), request).await,
+            match (self.own.try_acquire(), self.all.admitted.try_acquire(1)) {
+                (Ok(_own), Some(_admitted)) => self.limited(id.clone(), request).await,
                 _ => {
                     self.all.shed(Shed::Calls);
                     failure(id.clone(), error_codes::LIMIT_EXCEEDED, OVERLOADED.into())
@@ -270,7 +271,7 @@ where
             // Calls that wait for a block have their own limit and do not take a work permit.
             let _working = match request.method.as_ref() {
                 WAITING => None,
-                _ => self.all.working.acquire().await.ok(),
+                _ => Some(self.all.working.acquire().await),
             };
             let subscribes = [SUBSCRIBE, UNSUBSCRIBE].contains(&request.method.as_ref());
             let id = request.id.clone().into_owned();

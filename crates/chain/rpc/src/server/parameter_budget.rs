@@ -1,8 +1,9 @@
 //! Bounds the memory of parsed parameters, which can be a hundred times the size of their JSON text.
 
-use tokio::sync::{Semaphore, SemaphorePermit};
-
-use crate::methods::MAX_VALUES;
+use crate::{
+    methods::MAX_VALUES,
+    reads::{Permit, Quota},
+};
 
 /// Upper bound for a parsed object with its first member: one node of a B-tree.
 const OBJECT_BYTES: usize = 640;
@@ -14,18 +15,16 @@ const SMALL: usize = 16 << 10;
 /// Lets calls with large parameters wait for each other.
 #[derive(Debug)]
 pub(crate) struct ParameterBudget {
-    bytes: Semaphore,
-    total: u32,
+    bytes: Quota,
 }
 
 impl ParameterBudget {
     pub(crate) fn new(bytes: usize) -> Self {
-        let total = u32::try_from(bytes).unwrap_or(u32::MAX);
-        Self { bytes: Semaphore::new(total as usize), total }
+        Self { bytes: Quota::places(bytes) }
     }
 
-    /// Waits until the parsed form of `text` fits. Parameters larger than the budget take all of it.
-    pub(crate) async fn reserve(&self, text: Option<&str>) -> Option<SemaphorePermit<'_>> {
+    /// Waits until the parsed form of `text` fits.
+    pub(crate) async fn reserve(&self, text: Option<&str>) -> Option<Permit> {
         let text = text?.as_bytes();
         // Parameters with more values are rejected without being parsed.
         let values = memchr::memchr3_iter(b'{', b'[', b',', text).take(MAX_VALUES);
@@ -34,7 +33,6 @@ impl ParameterBudget {
         if bytes <= SMALL {
             return None;
         }
-        let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(self.total);
-        self.bytes.acquire_many(bytes).await.ok()
+        Some(self.bytes.acquire_many(bytes).await)
     }
 }

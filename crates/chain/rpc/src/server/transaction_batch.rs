@@ -18,7 +18,10 @@ use jsonrpsee::{
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::calls::{Calls, timed_out};
-use crate::methods::{SEND, counted};
+use crate::{
+    methods::{SEND, counted},
+    reads::Permit,
+};
 
 /// A list may have more than `batch_concurrency` transactions while it takes at most one of so many free places.
 const SHARE_OF_FREE: usize = 4;
@@ -29,7 +32,7 @@ pub(super) struct TransactionBatch<'a> {
     ingress: &'a dyn ListIngress,
     calls: std::vec::IntoIter<(Id<'a>, Bytes)>,
     /// As many as any batch of this length holds.
-    _admitted: [SemaphorePermit<'a>; 2],
+    _admitted: (SemaphorePermit<'a>, Permit),
 }
 
 impl<'a> TransactionBatch<'a> {
@@ -46,15 +49,16 @@ impl<'a> TransactionBatch<'a> {
         });
         let calls = calls.collect::<Option<Vec<_>>>()?.into_iter();
         let places = u32::try_from(calls.len().min(all.limits().batch_concurrency)).ok()?;
-        let [own, admitted] = [own, &all.admitted].map(|it| it.try_acquire_many(places).ok());
-        Some(Self { all, ingress, calls, _admitted: [own?, admitted?] })
+        let (own, admitted) =
+            (own.try_acquire_many(places).ok()?, all.admitted.try_acquire(places as usize)?);
+        Some(Self { all, ingress, calls, _admitted: (own, admitted) })
     }
 
     /// Submits the next list. Returns how long that took, and the answers; none after the last.
     pub(super) async fn next(&mut self) -> Option<(Duration, Vec<(Id<'a>, MethodResponse)>)> {
         let (limits, started) = (self.all.limits(), Instant::now());
         let least = limits.batch_concurrency.min(limits.calls_at_once).max(1);
-        let length = least.max(self.all.working.available_permits() / SHARE_OF_FREE);
+        let length = least.max(self.all.working.free() / SHARE_OF_FREE);
         let (ids, raws): (Vec<_>, Vec<_>) = self.calls.by_ref().take(length).unzip();
         if ids.is_empty() {
             return None;
@@ -69,8 +73,7 @@ impl<'a> TransactionBatch<'a> {
     }
 
     async fn submit(&self, raws: Vec<Bytes>) -> Vec<Result<B256, ErrorObjectOwned>> {
-        // A batch has fewer than 2³² calls.
-        let _working = self.all.working.acquire_many(raws.len() as u32).await;
+        let _working = self.all.working.acquire_many(raws.len()).await;
         let outcomes = self.ingress.submit_all(raws).await.into_iter();
         outcomes.map(|outcome| Ok(counted(&self.all.context, outcome)?)).collect()
     }

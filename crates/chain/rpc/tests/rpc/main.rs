@@ -23,6 +23,7 @@ mod ots;
 mod pruned;
 mod schema;
 mod schemas;
+mod shares;
 mod simulate;
 mod socket;
 mod subscriptions;

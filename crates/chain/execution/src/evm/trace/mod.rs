@@ -116,7 +116,7 @@ impl EvmReader {
         request: CallRequest,
         trace: impl FnOnce(&Overlay, &Transaction) -> Traced<T>,
     ) -> Result<T, CallError> {
-        let mut message = Message::new(&self.chain, request)?;
+        let mut message = Message::new(self, request)?;
         message.limit_to_allowance()?;
         let Message { database, env, tx, precompiles, .. } = message;
         let call = Transaction { env, tx, precompiles, position: None };
@@ -149,6 +149,7 @@ impl EvmReader {
         let (mut traces, mut first_log) = (Vec::new(), 0);
         // Recovery stays on this thread, because new blocks need the thread pool.
         for (index, raw) in transactions[..last].iter().enumerate() {
+            self.cancellation.check()?;
             let tx_hash = keccak256(raw);
             let tx =
                 recover(raw).map_err(|reason| geth_errors::not_repeatable(&tx_hash, &reason))?;

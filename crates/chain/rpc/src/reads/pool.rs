@@ -12,8 +12,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::{OwnedSemaphorePermit, oneshot};
 
+use super::{Permit, Quota, caller::keep_until_encoded};
 use crate::RpcError;
 
 /// Time after which a thread starts no further read, so that callers of [`ReadPool::permit`] get
@@ -26,20 +27,20 @@ type Pending = Mutex<Option<Box<dyn FnOnce() + Send>>>;
 /// A limit on concurrent reads, with the reads that wait.
 #[derive(Debug)]
 pub(crate) struct ReadPool {
-    permits: Arc<Semaphore>,
-    /// Oldest first.
+    threads: Quota,
+    /// The reads that have the share of their address, oldest first.
     waiting: Arc<Mutex<VecDeque<Weak<Pending>>>>,
 }
 
 impl ReadPool {
     /// Creates a pool that runs `limit` reads at a time, and at least one.
     pub(crate) fn new(limit: usize) -> Self {
-        Self { permits: Arc::new(Semaphore::new(limit.max(1))), waiting: Arc::default() }
+        Self { threads: Quota::threads(limit), waiting: Arc::default() }
     }
 
     /// Waits for a permit, for work that the caller runs in several steps.
-    pub(crate) async fn permit(&self) -> Option<OwnedSemaphorePermit> {
-        self.permits.clone().acquire_owned().await.ok()
+    pub(crate) async fn permit(&self) -> Permit {
+        self.threads.acquire().await
     }
 
     /// Runs `work`. Once it has started, it counts against the limit until it ends, even if the
@@ -49,21 +50,25 @@ impl ReadPool {
         T: Send + 'static,
         W: FnOnce() -> Result<T, RpcError> + Send + 'static,
     {
+        let share = self.threads.acquire_share(1).await;
         let (reply, mut result) = oneshot::channel();
-        let read: Arc<Pending> = Arc::new(Mutex::new(Some(Box::new(|| drop(reply.send(work()))))));
+        let read = || drop(reply.send((work(), share)));
+        let read: Arc<Pending> = Arc::new(Mutex::new(Some(Box::new(read))));
         self.enqueue(&read);
         let result = tokio::select! {
             biased;
             result = &mut result => result,
-            permit = self.permit() => {
+            permit = self.threads.acquire_total(1) => {
                 self.start(&read, permit);
                 result.await
             }
         };
-        result.unwrap_or_else(|_| {
+        let Ok((result, share)) = result else {
             tracing::error!("a state read panicked");
-            Err(RpcError::Internal("the state read failed"))
-        })
+            return Err(RpcError::Internal("the state read failed"));
+        };
+        keep_until_encoded(share);
+        result
     }
 
     fn enqueue(&self, read: &Arc<Pending>) {
@@ -98,7 +103,20 @@ mod tests {
 
     use futures::{FutureExt as _, future::join_all};
 
-    use super::*;
+    use super::{super::quota::tests::caller, *};
+
+    #[tokio::test]
+    async fn a_running_read_holds_the_share_of_its_address_after_its_call_is_dropped() {
+        let (pool, (finish, finished)) = (ReadPool::new(2), std::sync::mpsc::channel::<()>());
+        let read = |host| caller(host).scope(pool.run(|| Ok(())));
+        assert!(caller(1).scope(pool.run(move || Ok(finished.recv()))).now_or_never().is_none());
+        let mut second = Box::pin(read(1));
+        assert!(futures::poll!(&mut second).is_pending());
+        read(2).await.unwrap();
+        assert!(futures::poll!(&mut second).is_pending(), "the free thread has not taken it");
+        drop(finish);
+        second.await.unwrap();
+    }
 
     #[tokio::test]
     async fn every_read_runs_once_and_within_the_limit() {
