@@ -9,7 +9,7 @@ use alloy::{
         FeeHistory, Filter, Log, Transaction, TransactionInput, TransactionReceipt,
         TransactionRequest,
     },
-    sol_types::SolCall,
+    sol_types::{SolCall, abi::AbiDecoderConfig},
 };
 use serde::Deserialize;
 use url::Url;
@@ -20,6 +20,10 @@ use crate::{
     endpoint::{Answer, EndpointStatus, Params, bounded},
     endpoints::Endpoints,
 };
+
+/// The memory that decoding may take for each byte of return data. Honest data needs about one
+/// byte, but the offsets of an array can all point to the same long string.
+const MAX_DECODED_FACTOR: usize = 4;
 
 /// Asks the settlement chain over several endpoints. A question goes to one of them, and to the next
 /// when that has no answer; of a client [`by_majority`](Self::by_majority) it goes to all, and only
@@ -156,7 +160,8 @@ impl L1Client {
         if data.is_empty() && !C::SIGNATURE.is_empty() && C::abi_decode_returns(&data).is_err() {
             return Err(L1Error::NoCode(to));
         }
-        C::abi_decode_returns(&data).map_err(|error| L1Error::WrongAnswer {
+        let limits = AbiDecoderConfig::new().memory_limit(MAX_DECODED_FACTOR * data.len());
+        C::abi_decode_returns_with_config(&data, limits).map_err(|error| L1Error::WrongAnswer {
             address: to,
             call: C::SIGNATURE,
             reason: bounded(&error.to_string()),

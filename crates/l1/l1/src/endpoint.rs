@@ -21,13 +21,15 @@ use url::Url;
 
 use crate::{
     L1Error, SizeLimit,
-    transport::{Transport, cause},
+    transport::{cause, oversized_response, rpc_client, source},
 };
 
 /// Maximum length of an endpoint's error message that is kept.
 const MAX_MESSAGE: usize = 300;
 /// Prefix of the error reason for a timeout, which [`LogSpan`](crate::LogSpan) matches.
 pub(crate) const NO_RESPONSE: &str = "no response within";
+/// Prefix of the error reason for an oversized response, which [`LogSpan`](crate::LogSpan) matches.
+pub(crate) const TOO_LARGE: &str = "the response is too large";
 
 /// Parameters of a request.
 pub trait Params: Serialize + Clone + core::fmt::Debug + Send + Sync + Unpin {}
@@ -99,11 +101,11 @@ pub(crate) struct Endpoint {
 
 impl Endpoint {
     pub(crate) fn new(url: &Url, timeout: Duration) -> Result<Self, L1Error> {
-        let transport =
-            Transport::new(url, timeout).map_err(|error| L1Error::NoClient(cause(error)))?;
+        let http = ande_net::http_client::builder([url], timeout).build();
+        let http = http.map_err(|error| L1Error::NoClient(cause(&error)))?;
         Ok(Self {
             shown: without_secrets(url),
-            client: RpcClient::new(transport, false),
+            client: rpc_client(http, url.clone()),
             timeout,
             checked: AtomicBool::new(false),
             standing: AtomicU8::new(Standing::Agrees as u8),
@@ -239,6 +241,11 @@ impl Endpoint {
                 unreachable(format!("HTTP status {}", error.status))
             }
             RpcError::DeserError { err, .. } => unreachable(format!("malformed response: {err}")),
+            _ if let Some(error) = oversized_response(&error) => unreachable(format!(
+                "{TOO_LARGE} to read within {} bytes, the limit for {method}; use another endpoint",
+                error.limit
+            )),
+            _ if let Some(error) = source(&error) => unreachable(cause(error)),
             other => unreachable(other.to_string()),
         })
     }

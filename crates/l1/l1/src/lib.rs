@@ -7,7 +7,7 @@
 //! only if more than half of the *configured* endpoints return the same result. Endpoints that are
 //! down count against the majority, so a minority can never decide. [`LogSpan`] adapts log requests
 //! to each provider's range limit, and [`L1Client::probe_size_limits`] finds endpoints that would
-//! reject a large transaction.
+//! reject a large transaction. [`rpc_client`] gives the commands the same size limits for responses.
 //!
 //! # Reading the contracts
 //!
@@ -133,6 +133,7 @@ pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
 pub use takeover::{TakeoverTimer, keeper_rank, takeover_delay};
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
+pub use transport::{oversized_response, rpc_client};
 pub use tx::{
     Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, RefundTag, RetryPause, TxConfig,
     TxError, TxKey, TxManager, TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,

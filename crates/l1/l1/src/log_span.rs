@@ -7,7 +7,10 @@ use tracing::debug;
 
 use alloy::rpc::types::{Filter, Log};
 
-use crate::{L1Client, L1Error, endpoint::NO_RESPONSE, transport::TOO_LARGE};
+use crate::{
+    L1Client, L1Error,
+    endpoint::{NO_RESPONSE, TOO_LARGE},
+};
 
 /// The initial and maximum block range.
 const MAX_RANGE: u64 = 10_000;
@@ -123,7 +126,7 @@ impl LogSpan {
             L1Error::Rpc { message, .. } if self.blocks > 1 => stated(message, self.blocks),
             L1Error::Unreachable { reason, .. }
                 if self.blocks > SMALL_RANGE && reason.starts_with(NO_RESPONSE)
-                    || self.blocks > 1 && reason == TOO_LARGE =>
+                    || self.blocks > 1 && reason.starts_with(TOO_LARGE) =>
             {
                 Some(narrower)
             }

@@ -1,7 +1,13 @@
 //! A settlement chain with the real contracts, for the tests of this and other crates. Behind the
 //! cargo feature `test-support`; never part of a node.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs)]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    missing_docs,
+    clippy::disallowed_methods
+)]
 
 mod beacon;
 mod liar;

@@ -6,15 +6,20 @@ use alloy::{
     contract::Error as CallError,
     eips::BlockId,
     providers::{DynProvider, Provider as _, ProviderBuilder},
+    rpc::client::RpcClient,
 };
+use ande_l1::{oversized_response, rpc_client};
 use eyre::{ContextCompat as _, Result};
 use url::Url;
 
+/// Creates a JSON-RPC client for an L1 or L2 endpoint, with a timeout and response size limits.
+pub fn client(url: &Url) -> reqwest::Result<RpcClient> {
+    Ok(rpc_client(ande_net::http_client::for_rpc(url)?, url.clone()))
+}
+
 /// Creates a provider for an L1 or L2 endpoint.
 pub fn provider(url: &Url) -> Result<DynProvider> {
-    Ok(ProviderBuilder::new()
-        .connect_reqwest(ande_net::http_client::for_rpc(url)?, url.clone())
-        .erased())
+    Ok(ProviderBuilder::new().connect_client(client(url)?).erased())
 }
 
 /// Returns the URL at which a local listener is reached.
@@ -48,6 +53,8 @@ pub fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
 /// gas or returning garbage. A missing response or a rate limit stays an error.
 pub fn unless_failed<T>(result: Result<T, CallError>) -> Result<Option<T>> {
     match result {
+        // The contract chooses the size of its return data.
+        Err(CallError::TransportError(error)) if oversized_response(&error).is_some() => Ok(None),
         Err(CallError::TransportError(error))
             if error.as_error_resp().is_none_or(|it| {
                 // A contract chooses its revert reason, which can look like a rate limit.

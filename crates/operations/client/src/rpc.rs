@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use alloy::primitives::{Address, B256, Bytes};
-use ande_net::http_client::{json_rpc, json_rpc::CallError};
+use ande_net::http_client::{json_rpc, json_rpc::CallError, response_limit};
 use eyre::Result;
 use reqwest::header::{AUTHORIZATION, HeaderMap, HeaderValue};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -26,8 +26,6 @@ pub enum RpcError {
     Shape(String),
 }
 
-/// The size limit of a response, which exceeds the default limit of every node.
-const MAX_RESPONSE_BYTES: usize = 256 << 20;
 /// The error code for a resource that is temporarily unavailable (EIP-1474).
 const UNAVAILABLE: i64 = -32002;
 
@@ -107,18 +105,17 @@ impl Rpc {
         params: Value,
     ) -> Result<T, RpcError> {
         let post = self.http.post(&self.url).headers(self.headers.clone());
-        json_rpc::call(post, method, params, MAX_RESPONSE_BYTES).await.map_err(
-            |error| match error {
-                CallError::Server { code, message } => RpcError::Server { code, message },
-                CallError::Transport(cause) => RpcError::Transport(cause),
-                // A load balancer without a backend responds like this.
-                CallError::Status(status) if status.is_server_error() => {
-                    RpcError::Transport(error.to_string())
-                }
-                CallError::Malformed(cause) => RpcError::Shape(cause),
-                CallError::Status(_) | CallError::TooLarge => RpcError::Shape(error.to_string()),
-            },
-        )
+        let limit = response_limit(method, &params);
+        json_rpc::call(post, method, params, limit).await.map_err(|error| match error {
+            CallError::Server { code, message } => RpcError::Server { code, message },
+            CallError::Transport(cause) => RpcError::Transport(cause),
+            // A load balancer without a backend responds like this.
+            CallError::Status(status) if status.is_server_error() => {
+                RpcError::Transport(error.to_string())
+            }
+            CallError::Malformed(cause) => RpcError::Shape(cause),
+            CallError::Status(_) | CallError::TooLarge(_) => RpcError::Shape(error.to_string()),
+        })
     }
 
     /// `eth_sendRawTransaction`.

@@ -9,7 +9,7 @@ use alloy::{
 };
 use ande_client::provider::provider;
 use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
-use ande_l1::{L1Block, L1Client};
+use ande_l1::L1Client;
 use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use revm::primitives::eip7825::TX_GAS_LIMIT_CAP;
 use url::Url;
@@ -46,11 +46,11 @@ impl L1 {
         let latest = latest.wrap_err("the L1 endpoint returned no latest block")?;
         let (gas_limit, has_blobs) =
             (latest.header.gas_limit, latest.header.excess_blob_gas.is_some());
-        let is_amsterdam = L1Block::from(latest).is_amsterdam;
-        // The next block's gas limit can be lower by 1/1024.
-        let max_gas = max_transaction_gas(is_amsterdam).min(gas_limit - gas_limit / 1_024);
         let client = L1Client::new(std::slice::from_ref(url), served, TIMEOUT)?;
         client.wait_out_rate_limits();
+        let is_amsterdam = client.latest_block().await?.is_amsterdam;
+        // The next block's gas limit can be lower by 1/1024.
+        let max_gas = max_transaction_gas(is_amsterdam).min(gas_limit - gas_limit / 1_024);
         Ok(Self { provider, client, is_amsterdam, max_gas, has_blobs })
     }
 

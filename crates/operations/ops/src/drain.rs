@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use ande_net::http_client::{MAX_REPORT_BYTES, body};
 use eyre::{Context as _, Result, ensure};
 use serde::Serialize;
 use serde_json::json;
@@ -102,8 +103,8 @@ fn check_quorum(own: &NodeStatus, head: u64, peers: &[Asked]) -> Result<()> {
 
 async fn traffic(node: &OpsEndpoint) -> Result<Traffic> {
     let response = node.http.get(node.url.join("/metrics")?).send().await?.error_for_status();
-    let text = response.wrap_err("cannot read the node's metrics")?.text().await?;
-    Ok(Traffic::read(&text))
+    let text = body(response.wrap_err("cannot read the node's metrics")?, MAX_REPORT_BYTES).await?;
+    Ok(Traffic::read(&String::from_utf8_lossy(&text)))
 }
 
 impl Traffic {

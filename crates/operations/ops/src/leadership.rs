@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use ande_net::http_client::{MAX_REPORT_BYTES, json_body};
 use eyre::{Result, WrapErr as _, bail};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -72,7 +73,8 @@ pub async fn transfer(
 
 async fn status(node: &OpsEndpoint) -> Result<Status> {
     let response = node.http.get(node.url.join("/status")?).send().await?.error_for_status();
-    response?.json().await.wrap_err("cannot read the node's status")
+    let json = json_body(response?, MAX_REPORT_BYTES).await?;
+    serde_json::from_slice(&json).wrap_err("cannot read the node's status")
 }
 
 /// Requires the named validator, or else any other validator, to be fit to lead. The node itself

@@ -1,6 +1,6 @@
 //! A follower among sources of which most are of no use.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::disallowed_methods)]
 
 use std::{
     collections::HashMap,

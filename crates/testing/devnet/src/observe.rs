@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_net::http_client::{MAX_REPORT_BYTES, json_body};
 use eyre::Result;
 use serde_json::Value;
 
@@ -20,7 +21,8 @@ impl Observation {
     /// When it does not respond.
     pub async fn fetch(http: &reqwest::Client, ops_url: &str) -> Result<Self> {
         let response = http.get(format!("{ops_url}/status")).timeout(ANSWER_LIMIT).send().await?;
-        Ok(Self { status: response.error_for_status()?.json().await? })
+        let json = json_body(response.error_for_status()?, MAX_REPORT_BYTES).await?;
+        Ok(Self { status: serde_json::from_slice(&json)? })
     }
 
     /// A count by its path, for example `/chain/latest`.

@@ -9,6 +9,8 @@ use alloy_json_rpc::{Id, Request, Response as RpcResponse, ResponsePayload};
 use reqwest::{RequestBuilder, Response, StatusCode};
 use serde::de::{DeserializeOwned, IgnoredAny};
 
+use super::{BodyError, TooLarge, json_body};
+
 /// HTTP pairs each response with its request, so all single calls have the same ID.
 const ID: Id = Id::Number(1);
 
@@ -20,8 +22,8 @@ pub enum CallError {
     #[error("{0}")]
     Transport(String),
     /// The response exceeds the caller's limit.
-    #[error("the response is too large")]
-    TooLarge,
+    #[error(transparent)]
+    TooLarge(TooLarge),
     /// The response has an HTTP error status and is not JSON-RPC, as from a load balancer.
     #[error("HTTP status {0}")]
     Status(StatusCode),
@@ -49,13 +51,23 @@ impl From<reqwest::Error> for CallError {
     }
 }
 
+impl From<BodyError> for CallError {
+    fn from(error: BodyError) -> Self {
+        match error {
+            BodyError::Connection(error) => error.into(),
+            BodyError::TooLarge(error) => Self::TooLarge(error),
+        }
+    }
+}
+
 impl From<serde_json::Error> for CallError {
     fn from(error: serde_json::Error) -> Self {
         Self::Malformed(error.to_string())
     }
 }
 
-/// Calls a method, and reads a response of at most `limit` bytes.
+/// Calls a method, and reads the response with [`json_body`]. `limit` is the method's
+/// [`response_limit`](super::response_limit), unless the caller knows a lower bound.
 ///
 /// # Errors
 /// See [`CallError`].
@@ -116,7 +128,7 @@ pub async fn call_each(
 
 async fn parse<T: DeserializeOwned>(response: Response, limit: usize) -> Result<T, CallError> {
     let status = response.status();
-    let body = crate::http_client::body(response, limit).await?.ok_or(CallError::TooLarge)?;
+    let body = json_body(response, limit).await?;
     // Servers also send JSON-RPC errors with an HTTP error status.
     serde_json::from_slice(&body)
         .map_err(|error| if status.is_success() { error.into() } else { CallError::Status(status) })
@@ -128,7 +140,7 @@ mod tests {
 
     fn read(status: u16, body: &'static str) -> Result<Option<u8>, String> {
         let response = http::Response::builder().status(status).body(body).unwrap();
-        futures::executor::block_on(result(response.into(), 64)).map_err(|error| error.to_string())
+        futures::executor::block_on(result(response.into(), 512)).map_err(|error| error.to_string())
     }
 
     #[test]
@@ -142,7 +154,7 @@ mod tests {
             (200, r#"{"id":1}"#, "unexpected response"),
             (200, r#"{"id":1,"result":"text"}"#, "unexpected response"),
             (200, r#"{"id":2,"result":7}"#, "another request"),
-            (200, r#"{"id":1,"result":7,"padding":"................................."}"#, "large"),
+            (200, r#"{"id":1,"result":7,"padding":[0,0,0,0,0,0,0,0]}"#, "large"),
         ] {
             let error = read(status, body).unwrap_err();
             assert!(error.contains(cause), "{body}: {error}");

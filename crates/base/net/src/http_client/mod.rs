@@ -2,16 +2,24 @@
 //!
 //! [`builder`], [`within`] and [`for_rpc`] configure a `reqwest` client for endpoints that the
 //! operator names. Such a client never sends a `Referer` header, because endpoint URLs often
-//! contain API keys. [`body`] reads a response up to a size limit, so that a faulty server cannot
-//! exhaust memory, and [`json_rpc`] calls methods on top of that. Code that builds its own client
-//! calls [`install_tls`] first. [`is_loopback`] and [`is_public`] classify the address of a server.
+//! contain API keys. [`body()`] and [`json_body`] are the only readers of responses: they stop at a
+//! size limit, and `clippy.toml` forbids the alternatives. [`json_rpc`] calls methods on top of
+//! them, and [`response_limit`] has each method's limit. Code that builds its own client calls
+//! [`install_tls`] first. [`is_loopback`] and [`is_public`] classify the address of a server.
 
+mod body;
 pub mod json_rpc;
+mod limits;
 
 use std::{net::IpAddr, sync::Once, time::Duration};
 
-use reqwest::{Client, ClientBuilder, Response};
+use reqwest::{Client, ClientBuilder};
 use url::Url;
+
+pub use self::{
+    body::{BodyError, TooLarge, body, json_body, parsed_size},
+    limits::{MAX_REPORT_BYTES, MAX_SCALAR_BYTES, response_limit},
+};
 
 /// Timeout of a command's request to an Ethereum JSON-RPC endpoint.
 pub const RPC_ANSWER: Duration = Duration::from_secs(60);
@@ -55,21 +63,6 @@ pub fn within<'a>(urls: impl IntoIterator<Item = &'a Url>, answer: Duration) -> 
 /// The system provides no randomness or no root certificates.
 pub fn for_rpc(url: &Url) -> reqwest::Result<Client> {
     builder([url], RPC_ANSWER / 2).timeout(RPC_ANSWER).build()
-}
-
-/// Reads a response body. Returns `None` if it exceeds `limit` bytes.
-///
-/// # Errors
-/// The connection breaks or times out.
-pub async fn body(mut response: Response, limit: usize) -> reqwest::Result<Option<Vec<u8>>> {
-    let mut bytes = Vec::new();
-    while let Some(part) = response.chunk().await? {
-        if bytes.len() + part.len() > limit {
-            return Ok(None);
-        }
-        bytes.extend_from_slice(&part);
-    }
-    Ok(Some(bytes))
 }
 
 /// Whether a host is this machine itself.

@@ -17,13 +17,17 @@ use reqwest::{Method, Response, header::HeaderMap};
 use tracing::warn;
 use url::Url;
 
-use crate::peer::{
-    CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, HEADER_PROTOCOL, Hello,
-    MAX_ANSWER_BYTES, MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE, PATH_BATCH,
-    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError, PeerRefusal,
-    RequestHead, Subject, TransactionList, Witness, answer_message, body_hash, hello_digest,
-    wire::{check_version_header, hex_header, signature_header},
-    witness::Report,
+use crate::{
+    http_client::{self, BodyError},
+    peer::{
+        CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, HEADER_PROTOCOL, Hello,
+        MAX_ANSWER_BYTES, MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE,
+        PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError,
+        PeerRefusal, RequestHead, Subject, TransactionList, Witness, answer_message, body_hash,
+        hello_digest,
+        wire::{check_version_header, hex_header, signature_header},
+        witness::Report,
+    },
 };
 
 /// Bytes of transactions put into one message.
@@ -314,9 +318,10 @@ impl PeerClient {
         if signature.is_some() || response.headers().contains_key(HEADER_PROTOCOL) {
             self.check_version(url, expected, response.headers())?;
         }
-        let body = crate::http_client::body(response, MAX_ANSWER_BYTES).await;
-        let body = body.map_err(|source| unreachable(url, source))?.ok_or_else(|| {
-            PeerError::Malformed(format!("the response exceeds {MAX_ANSWER_BYTES} bytes"))
+        let body = http_client::body(response, MAX_ANSWER_BYTES).await;
+        let body = body.map_err(|error| match error {
+            BodyError::Connection(source) => unreachable(url, source),
+            BodyError::TooLarge(error) => PeerError::Malformed(error.to_string()),
         })?;
         let Some(signature) = signature else {
             let text = one_line(&body, 200);

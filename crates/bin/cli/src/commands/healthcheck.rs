@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use ande_client::rpc::{EthBlock, Rpc};
+use ande_net::http_client::{MAX_SCALAR_BYTES, body};
 use ande_ops::nodes::direct_client;
 use ande_util::clock::now_ms;
 use clap::Args;
@@ -47,8 +48,8 @@ impl HealthcheckArgs {
         let ready = self.url.join("/readyz")?;
         let answer = http.get(ready).send().await.wrap_err("the node does not respond")?;
         let status = answer.status();
-        let why = answer.text().await.unwrap_or_default();
-        ensure!(status.is_success(), "the node is not ready: {why}");
+        let why = body(answer, MAX_SCALAR_BYTES).await.unwrap_or_default();
+        ensure!(status.is_success(), "the node is not ready: {}", String::from_utf8_lossy(&why));
         let latest = Rpc::with_client(self.url.as_str(), http).block("latest").await;
         let latest = latest.wrap_err("the node does not respond")?;
         let latest = latest.wrap_err("the node has no block")?;

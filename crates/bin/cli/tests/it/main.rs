@@ -1,6 +1,13 @@
 //! The tool from the outside, one file per subject.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, unreachable_pub)]
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::disallowed_methods,
+    missing_docs,
+    unreachable_pub
+)]
 
 mod doctor;
 mod fees;
@@ -18,6 +25,7 @@ mod public_networks;
 mod recover;
 mod removal;
 mod repair;
+mod responses;
 mod safe;
 mod status;
 mod validator;

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use alloy_primitives::{B256, Bytes, U64};
 use alloy_rpc_types_engine::ForkchoiceState;
-use ande_primitives::MAX_BLOCK_BYTES;
 use url::Url;
 
 use super::{
@@ -24,8 +23,6 @@ pub struct ExecutionClientConfig {
     pub secret: JwtSecret,
     /// How long to wait for one answer. The Engine API asks for 8 s.
     pub request_timeout: Duration,
-    /// Largest answer that is read, in bytes.
-    pub max_answer_bytes: usize,
     /// Who builds the blocks that this node proposes.
     pub builder: BlockBuilder,
 }
@@ -38,8 +35,6 @@ impl ExecutionClientConfig {
             url,
             secret,
             request_timeout: Duration::from_secs(8),
-            // A built block is the longest answer asked for: its bytes as hexadecimal digits.
-            max_answer_bytes: 2 * MAX_BLOCK_BYTES + (1 << 20),
             builder: BlockBuilder::Embedded,
         }
     }
@@ -83,11 +78,9 @@ impl ExecutionClient {
     /// # Errors
     /// [`ExecutionClientError::Setup`] for a URL that is none of HTTP.
     pub fn new(config: ExecutionClientConfig) -> Result<Self, ExecutionClientError> {
-        let transport = Transport::new(config.url, Some(config.secret), config.max_answer_bytes)?;
+        let transport = Transport::new(config.url, Some(config.secret))?;
         let testing = match &config.builder {
-            BlockBuilder::Testing { url: Some(url) } => {
-                Some(Transport::new(url.clone(), None, config.max_answer_bytes)?)
-            }
+            BlockBuilder::Testing { url: Some(url) } => Some(Transport::new(url.clone(), None)?),
             _ => None,
         };
         let (builder, request_timeout) = (config.builder, config.request_timeout);

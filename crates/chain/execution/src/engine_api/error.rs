@@ -51,7 +51,9 @@ pub enum ExecutionClientError {
         status: u16,
     },
     /// The answer is longer than any honest one.
-    #[error("the response to {method} exceeds {limit} bytes")]
+    #[error(
+        "the response to {method} exceeds {limit} bytes; check the URL of the execution client"
+    )]
     TooLong {
         /// What was asked.
         method: &'static str,

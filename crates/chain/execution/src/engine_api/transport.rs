@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use ande_net::http_client::{
-    json_rpc,
+    MAX_REPORT_BYTES, json_rpc,
     json_rpc::{CallError, RpcSend},
+    response_limit,
 };
 use ande_util::clock::now_ms;
 use reqwest::{RequestBuilder, StatusCode, redirect::Policy};
@@ -22,15 +23,10 @@ pub(super) struct Transport {
     url: Url,
     /// None if the endpoint needs no token.
     secret: Option<JwtSecret>,
-    max_response_bytes: usize,
 }
 
 impl Transport {
-    pub(super) fn new(
-        url: Url,
-        secret: Option<JwtSecret>,
-        max_response_bytes: usize,
-    ) -> Result<Self, ExecutionClientError> {
+    pub(super) fn new(url: Url, secret: Option<JwtSecret>) -> Result<Self, ExecutionClientError> {
         if !matches!(url.scheme(), "http" | "https") || url.host().is_none() {
             return Err(ExecutionClientError::Setup(
                 "its URL must begin with http:// or https://".into(),
@@ -44,7 +40,7 @@ impl Transport {
             .pool_max_idle_per_host(MAX_IDLE)
             .build()
             .map_err(|error| ExecutionClientError::Setup(error.to_string()))?;
-        Ok(Self { http, url, secret, max_response_bytes })
+        Ok(Self { http, url, secret })
     }
 
     /// Calls a method once.
@@ -54,13 +50,12 @@ impl Transport {
         params: impl RpcSend,
         limit: Duration,
     ) -> Result<T, ExecutionClientError> {
+        let max_bytes = response_limit(method, &params);
         let call = async {
             let response = json_rpc::send(self.post(), method, params).await?;
             // Clients differ in the body with which they reject a token, so the status decides.
             match response.status() {
-                status if status.is_success() => {
-                    json_rpc::result(response, self.max_response_bytes).await
-                }
+                status if status.is_success() => json_rpc::result(response, max_bytes).await,
                 status => Err(CallError::Status(status)),
             }
         };
@@ -74,7 +69,7 @@ impl Transport {
         params: impl Iterator<Item = impl RpcSend>,
         limit: Duration,
     ) -> Result<usize, ExecutionClientError> {
-        let calls = json_rpc::call_each(self.post(), method, params, self.max_response_bytes);
+        let calls = json_rpc::call_each(self.post(), method, params, MAX_REPORT_BYTES);
         self.within(method, limit, calls).await
     }
 
@@ -96,8 +91,8 @@ impl Transport {
         let result = result.map_err(|_| ExecutionClientError::Timeout { method, limit })?;
         result.map_err(|error| match error {
             CallError::Transport(cause) => ExecutionClientError::Unreachable(quoted(&cause)),
-            CallError::TooLarge => {
-                ExecutionClientError::TooLong { method, limit: self.max_response_bytes }
+            CallError::TooLarge(error) => {
+                ExecutionClientError::TooLong { method, limit: error.limit }
             }
             CallError::Status(StatusCode::UNAUTHORIZED) => ExecutionClientError::Unauthorized,
             CallError::Status(StatusCode::FORBIDDEN) => ExecutionClientError::Forbidden,

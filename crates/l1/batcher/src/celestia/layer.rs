@@ -5,15 +5,18 @@ use std::time::{Duration, Instant};
 use alloy_primitives::{B256, Bytes};
 use ande_batch_codec::MAX_DATA_BYTES;
 use ande_consensus_api::{DataLayer, DataLayerError};
+use ande_net::http_client::parsed_size;
 use ande_primitives::{DaKind, DaPointer};
 use async_trait::async_trait;
-use celestia_rpc::{BlobClient as _, HeaderClient as _, TxConfig};
-use celestia_types::{Blob, Commitment};
+use celestia_rpc::{BlobClient as _, TxConfig};
+use celestia_types::{Blob, Commitment, ExtendedHeader};
 use jsonrpsee::{
-    core::client::Error,
+    core::client::{ClientT as _, Error},
     http_client::{HeaderMap, HeaderValue, HttpClient, HttpClientBuilder},
+    rpc_params,
 };
 use parking_lot::Mutex;
+use serde_json::value::RawValue;
 use tracing::{debug, info};
 use url::Url;
 use zeroize::Zeroizing;
@@ -124,6 +127,19 @@ impl CelestiaLayer {
         answer
     }
 
+    /// Requests the node's latest header. Its parser buffers members, so its values are counted
+    /// first. A blob is a plain struct and needs no such check.
+    async fn head(&self) -> Result<ExtendedHeader, Error> {
+        let json: Box<RawValue> = self.client().request("header.LocalHead", rpc_params![]).await?;
+        if parsed_size(json.get().as_bytes()) > MAX_ANSWER as usize {
+            return Err(Error::Custom(format!(
+                "the header is too large to read within {MAX_ANSWER} bytes; check the URL of the \
+                 Celestia node"
+            )));
+        }
+        Ok(serde_json::from_str(json.get())?)
+    }
+
     /// Builds the blob for `data`. Its commitment takes 30 ms of CPU time for 500 kB.
     async fn blob(&self, data: &Bytes) -> Result<Blob, DataLayerError> {
         let (namespace, data) = (self.options.namespace.get(), data.clone());
@@ -193,7 +209,7 @@ fn pointer(height: u64, commitment: B256, bytes: usize) -> DaPointer {
 #[async_trait]
 impl DataLayer for CelestiaLayer {
     async fn height(&self) -> Result<u64, DataLayerError> {
-        let head = self.within(self.client().header_local_head()).await;
+        let head = self.within(self.head()).await;
         let head = head.map_err(|error| DataLayerError::Unreachable(error.to_string()))?;
         Ok(head.height())
     }

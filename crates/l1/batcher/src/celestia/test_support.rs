@@ -47,6 +47,8 @@ pub enum Fault {
     OtherData,
     /// Blobs are 16 MiB long.
     Endless,
+    /// Headers have an unknown member with 200,000 values.
+    PaddedHeader,
 }
 
 struct Chain {
@@ -183,8 +185,13 @@ impl LocalNode {
 fn methods(chain: Arc<Mutex<Chain>>) -> RpcModule<Mutex<Chain>> {
     let mut module = RpcModule::from_arc(chain);
     module
-        .register_method("header.LocalHead", |_, chain, _| -> RpcResult<ExtendedHeader> {
-            Ok(chain.lock().head.clone())
+        .register_method("header.LocalHead", |_, chain, _| -> RpcResult<serde_json::Value> {
+            let chain = chain.lock();
+            let mut head = serde_json::json!(chain.head);
+            if matches!(chain.fault, Fault::PaddedHeader) {
+                head["padding"] = vec![0; 200_000].into();
+            }
+            Ok(head)
         })
         .unwrap();
     module
@@ -202,7 +209,9 @@ fn methods(chain: Arc<Mutex<Chain>>) -> RpcModule<Mutex<Chain>> {
                     chain.lock().include(blobs);
                     Err(refusal(text))
                 }
-                Fault::None | Fault::OtherData | Fault::Endless => Ok(chain.lock().include(blobs)),
+                Fault::None | Fault::OtherData | Fault::Endless | Fault::PaddedHeader => {
+                    Ok(chain.lock().include(blobs))
+                }
             }
         })
         .unwrap();

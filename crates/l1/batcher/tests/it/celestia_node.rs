@@ -49,6 +49,14 @@ async fn what_is_put_is_read_back() {
 }
 
 #[tokio::test]
+async fn a_padded_header_is_not_parsed() {
+    let node = LocalNode::start().await;
+    node.set(Fault::PaddedHeader);
+    let error = layer(&node).height().await.unwrap_err().to_string();
+    assert!(error.contains("too large to read"), "{error}");
+}
+
+#[tokio::test]
 async fn only_what_a_pointer_names_is_read() {
     let node = LocalNode::start().await;
     let layer = layer(&node);

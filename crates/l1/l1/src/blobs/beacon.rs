@@ -3,18 +3,17 @@
 use std::{sync::OnceLock, time::Duration};
 
 use alloy::primitives::{B256, Bytes};
+use ande_net::http_client::{BodyError, MAX_REPORT_BYTES, MAX_SCALAR_BYTES, json_body};
 use reqwest::{StatusCode, header::RETRY_AFTER};
 use serde::{Deserialize, de::DeserializeOwned};
 use url::Url;
 
 use crate::{endpoint::bounded, transport::cause};
 
-/// Maximum size of a beacon node's response: 21 blobs in hexadecimal, plus a margin.
-pub(super) const MAX_ANSWER_BYTES: usize = 16 << 20;
+/// Maximum size of a response with blobs. It holds 60 blobs in hexadecimal with their sidecars.
+pub(super) const MAX_BLOBS_BYTES: usize = 16 << 20;
 /// Slot duration to assume if a beacon node does not report it.
 const SLOT_MS: u64 = 12_000;
-/// Maximum size of a beacon node's error response.
-const MAX_REFUSAL_BYTES: usize = 64 << 10;
 
 /// Converts L1 timestamps to slots.
 #[derive(Clone, Copy, Debug)]
@@ -68,12 +67,13 @@ impl Beacon {
         if let Some(known) = self.clock.get() {
             return Ok(*known);
         }
-        let genesis_time = match self.get::<Genesis>("eth/v1/beacon/genesis", &[]).await {
+        let genesis = self.get::<Genesis>("eth/v1/beacon/genesis", &[], MAX_SCALAR_BYTES).await;
+        let genesis_time = match genesis {
             Ok(genesis) => genesis.genesis_time,
             Err(failure) if failure.is_absent() => return Ok(*self.clock.get_or_init(|| None)),
             Err(failure) => return Err(failure),
         };
-        let slot_ms = match self.get::<Spec>("eth/v1/config/spec", &[]).await {
+        let slot_ms = match self.get::<Spec>("eth/v1/config/spec", &[], MAX_REPORT_BYTES).await {
             Ok(spec) => spec.slot_ms(),
             Err(failure) if failure.is_absent() => SLOT_MS,
             Err(failure) => return Err(failure),
@@ -84,19 +84,20 @@ impl Beacon {
     /// Fetches unverified blobs of a slot, which should include those with these hashes.
     pub(super) async fn blobs(&self, slot: u64, hashes: &[B256]) -> Result<Vec<Bytes>, Failure> {
         let path = format!("eth/v1/beacon/blobs/{slot}");
-        let mut blobs = self.get(&path, hashes).await;
+        let mut blobs = self.get(&path, hashes, MAX_BLOBS_BYTES).await;
         // Some releases of Prysm fail when a requested blob is in the block twice. The unfiltered
         // response is much larger, so other failures do not lead to that request.
         if let Err(Failure { status: Some(status), .. }) = &blobs
             && matches!(status.as_u16(), 400 | 500)
         {
-            blobs = self.get(&path, &[]).await;
+            blobs = self.get(&path, &[], MAX_BLOBS_BYTES).await;
         }
         let absent = match blobs {
             Err(failure) if failure.is_absent() => failure,
             blobs => return blobs,
         };
-        match self.get::<Vec<Sidecar>>(&format!("eth/v1/beacon/blob_sidecars/{slot}"), &[]).await {
+        let path = format!("eth/v1/beacon/blob_sidecars/{slot}");
+        match self.get::<Vec<Sidecar>>(&path, &[], MAX_BLOBS_BYTES).await {
             Ok(sidecars) => Ok(sidecars.into_iter().map(|sidecar| sidecar.blob).collect()),
             // The first response explains why the node has no blobs.
             Err(failure) if failure.is_absent() => Err(absent),
@@ -104,7 +105,12 @@ impl Beacon {
         }
     }
 
-    async fn get<T: DeserializeOwned>(&self, path: &str, hashes: &[B256]) -> Result<T, Failure> {
+    async fn get<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        hashes: &[B256],
+        limit: usize,
+    ) -> Result<T, Failure> {
         let mut url = self.url.clone();
         url.path_segments_mut()
             .map_err(|()| Failure::new("the URL of the beacon node has no path"))?
@@ -117,7 +123,7 @@ impl Beacon {
         if response.status() != StatusCode::OK {
             return Err(rejection(response, path).await);
         }
-        let body = read_body(response, MAX_ANSWER_BYTES).await?;
+        let body = read_body(response, limit).await?;
         let parsed = serde_json::from_slice::<Data<T>>(&body);
         parsed.map(|it| it.data).map_err(|error| {
             Failure::new(format!("malformed response: {}", bounded(&error.to_string())))
@@ -132,7 +138,7 @@ async fn rejection(response: reqwest::Response, path: &str) -> Failure {
         || status == StatusCode::SERVICE_UNAVAILABLE && header.is_some();
     // The header may also hold a date, in which case the caller's backoff applies.
     let seconds = header.and_then(|value| value.to_str().ok()?.parse().ok());
-    let body = read_body(response, MAX_REFUSAL_BYTES).await.unwrap_or_default();
+    let body = read_body(response, MAX_SCALAR_BYTES).await.unwrap_or_default();
     let said = serde_json::from_slice::<Refusal>(&body)
         .map_or_else(|_| String::new(), |said| format!(": {}", bounded(&said.message)));
     Failure {
@@ -143,12 +149,14 @@ async fn rejection(response: reqwest::Response, path: &str) -> Failure {
 }
 
 fn failed(error: reqwest::Error) -> Failure {
-    Failure::new(format!("the beacon node does not respond: {}", cause(error)))
+    Failure::new(format!("the beacon node does not respond: {}", cause(&error)))
 }
 
 async fn read_body(response: reqwest::Response, limit: usize) -> Result<Vec<u8>, Failure> {
-    let body = ande_net::http_client::body(response, limit).await.map_err(failed)?;
-    body.ok_or_else(|| Failure::new("the response of the beacon node is too large"))
+    json_body(response, limit).await.map_err(|error| match error {
+        BodyError::Connection(error) => failed(error),
+        BodyError::TooLarge(error) => Failure::new(error.to_string()),
+    })
 }
 
 /// A beacon node's error response. Since Fusaka, ordinary nodes hold too few blob columns.

@@ -10,7 +10,7 @@ use tracing::debug;
 use url::Url;
 
 use super::{
-    beacon::{Beacon, Failure, MAX_ANSWER_BYTES, SlotClock},
+    beacon::{Beacon, Failure, MAX_BLOBS_BYTES, SlotClock},
     bundle::BlobBundle,
 };
 use crate::{L1Client, L1Error, backoff::Backoff, transport::transfer_time};
@@ -32,7 +32,7 @@ impl BlobSource {
     pub fn new(client: L1Client, beacons: Vec<Url>, timeout: Duration) -> Result<Self, L1Error> {
         let http = ande_net::http_client::builder(&beacons, timeout)
             .read_timeout(timeout)
-            .timeout(timeout.saturating_add(transfer_time(MAX_ANSWER_BYTES)))
+            .timeout(timeout.saturating_add(transfer_time(MAX_BLOBS_BYTES)))
             .redirect(reqwest::redirect::Policy::none())
             .build()
             .map_err(|error| L1Error::Blobs(format!("no HTTP client: {}", error.without_url())))?;

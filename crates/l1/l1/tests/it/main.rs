@@ -10,4 +10,5 @@ mod endpoints;
 mod gateways;
 mod providers;
 mod reader;
+mod responses;
 mod transactions;

@@ -9,7 +9,6 @@ use std::error::Error;
 
 use alloy::{
     contract::Error as CallError,
-    eips::BlockId,
     providers::{DynProvider, Provider as _, ProviderBuilder, SendableTx},
     rpc::types::TransactionReceipt,
     signers::local::PrivateKeySigner,
@@ -39,8 +38,9 @@ pub async fn send(
     // Simulate first, so that a revert costs nothing and comes with its reason.
     chain.call(request.clone()).await.map_err(|error| refused(error.into()))?;
     if request.gas.is_none() {
-        let latest = chain.get_block(BlockId::latest()).await?;
-        let spare = spare_gas(latest.is_some_and(|block| L1Block::from(block).is_amsterdam));
+        let latest: Option<L1Block> =
+            chain.client().request("eth_getBlockByNumber", ("latest", false)).await?;
+        let spare = spare_gas(latest.is_some_and(|block| block.is_amsterdam));
         let estimate = chain.estimate_gas(request.clone()).await;
         let estimate = estimate.map_err(|error| refused(error.into()))?;
         request.gas = Some(estimate.saturating_add(spare).saturating_add(call.extra_gas));

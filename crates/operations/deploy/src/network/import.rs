@@ -11,8 +11,6 @@ use std::{
 use alloy::{
     eips::BlockNumberOrTag,
     primitives::{B256, U64},
-    rpc::client::RpcClient,
-    transports::http::Http,
 };
 use ande_client::text::note;
 use ande_execution::{Collision, EvmGenesis, Resolution, state::StateSummary, system_contracts};
@@ -111,8 +109,7 @@ pub async fn old_root(url: &Url, block: Option<u64>) -> Result<B256> {
         number: U64,
         state_root: B256,
     }
-    let http = ande_net::http_client::for_rpc(url)?;
-    let client = RpcClient::new(Http::with_client(http, url.clone()), false);
+    let client = ande_client::provider::client(url)?;
     let tag = block.map_or(BlockNumberOrTag::Latest, BlockNumberOrTag::Number);
     let found: Option<Block> = client.request("eth_getBlockByNumber", (tag, false)).await?;
     let Block { number, state_root } = found.wrap_err("the old chain does not have that block")?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alloy::providers::{ProviderBuilder, RootProvider};
+use alloy::providers::RootProvider;
 use ande_client::provider::local_url;
 use ande_config::{ClusterMember, Mode, NodeConfig};
 use eyre::{ContextCompat as _, Result, bail, ensure};
@@ -84,5 +84,5 @@ pub async fn with_present_pace(mut config: NodeConfig) -> Result<NodeConfig> {
 /// Connects to a member directly, ignoring proxy variables as the members themselves do.
 pub fn provider_of(member: Url) -> Result<RootProvider> {
     let http = crate::nodes::direct_client(ande_net::http_client::RPC_ANSWER)?;
-    Ok(ProviderBuilder::default().connect_reqwest(http, member))
+    Ok(RootProvider::new(ande_l1::rpc_client(http, member)))
 }

@@ -3,15 +3,12 @@
 use std::time::Duration;
 
 use ande_client::text::plain;
-use ande_net::http_client::json_rpc;
+use ande_net::http_client::{json_rpc, response_limit};
 use eyre::Result;
 use futures::future::join_all;
 use serde_json::{Value, json};
 
 use super::document::NodeStatus;
-
-/// Maximum size of a status response. Other operators' nodes are untrusted.
-const MAX_RESPONSE_BYTES: usize = 4 << 20;
 
 /// A node and its status response.
 #[derive(Debug)]
@@ -74,6 +71,7 @@ pub(crate) async fn call_node(
     method: &str,
     params: Value,
 ) -> Result<Value, String> {
-    let result = json_rpc::call(http.post(url), method, params, MAX_RESPONSE_BYTES).await;
+    let limit = response_limit(method, &params);
+    let result = json_rpc::call(http.post(url), method, params, limit).await;
     result.map_err(|error| plain(&error.to_string()))
 }

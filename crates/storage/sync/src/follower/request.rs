@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ande_net::http_client::{BodyError, body};
 use ande_primitives::{Canonical as _, Commit, Height};
 use reqwest::StatusCode;
 use url::Url;
@@ -46,6 +47,15 @@ impl From<reqwest::Error> for SourceError {
     /// Removes the URL, which may contain a password or a provider's API key.
     fn from(error: reqwest::Error) -> Self {
         Self::Http(error.without_url())
+    }
+}
+
+impl From<BodyError> for SourceError {
+    fn from(error: BodyError) -> Self {
+        match error {
+            BodyError::Connection(error) => error.into(),
+            BodyError::TooLarge(error) => Self::Wrong(error.to_string()),
+        }
     }
 }
 
@@ -106,8 +116,7 @@ pub(crate) async fn get(
         (StatusCode::GONE, _) => return Err(SourceError::Pruned),
         (other, _) => return Err(SourceError::Status(other)),
     }
-    let bytes = ande_net::http_client::body(response, Commit::MAX_BYTES).await?;
-    let bytes = bytes.ok_or_else(|| SourceError::Wrong("the response is too large".to_owned()))?;
+    let bytes = body(response, Commit::MAX_BYTES).await?;
     let commit =
         Commit::from_canonical(&bytes).map_err(|error| SourceError::Wrong(error.to_string()))?;
     Ok((latest.unwrap_or(height).max(height), Some(commit)))

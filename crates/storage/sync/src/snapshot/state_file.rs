@@ -19,7 +19,7 @@ use crate::{
     },
     state_sync::{
         chunks::{Blocks, ChunkSink, ChunkSource, FinalBatch, Missing, SyncTarget},
-        remote::MAX_CHUNK_BYTES,
+        remote::{MAX_CHUNK_BYTES, MAX_RECEIPTS_BYTES},
     },
 };
 
@@ -112,7 +112,7 @@ impl<R: BufRead> StateReader<R> {
             let commit = commit.map_err(|source| SnapshotError::Damaged { height, source })?;
             blocks = blocks.with(commit)?;
         }
-        let record = self.parts.bytes("the receipts", MAX_CHUNK_BYTES);
+        let record = self.parts.bytes("the receipts", MAX_RECEIPTS_BYTES);
         let record = record.map_err(|source| self.damaged(source))?.into();
         let batch = FinalBatch { index: batch_index, l1_block: batch_l1_block };
         Ok(SyncTarget {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alloy_primitives::{B256, Bytes, hex};
 use ande_execution::state::{BLOCK_HASHES, StateChunk, StateWant};
-use ande_net::http_client::json_rpc;
+use ande_net::http_client::{MAX_SCALAR_BYTES, body, json_rpc, response_limit};
 use ande_primitives::{Commit, Height};
 use ande_store::ChainIdentity;
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -23,8 +23,10 @@ use crate::{
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Timeout for one request. The largest chunks have a few megabytes.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);
-/// Maximum size of a response, or of a chunk in a file.
-pub(crate) const MAX_CHUNK_BYTES: usize = 64 << 20;
+/// Maximum size of a chunk. The largest one has 4,096 accounts and 32,768 slots, and takes 3 MB.
+pub(crate) const MAX_CHUNK_BYTES: usize = 8 << 20;
+/// Maximum size of the receipts of the state's block.
+pub(crate) const MAX_RECEIPTS_BYTES: usize = 64 << 20;
 /// Number of attempts for one download.
 const MAX_ATTEMPTS: usize = 4;
 /// Delay between two attempts.
@@ -98,7 +100,7 @@ impl Remote {
                 record => return record.map(|_| remote),
             }
         }
-        let offer = remote.fetch("/state").await?;
+        let offer = remote.fetch("/state", MAX_SCALAR_BYTES).await?;
         remote.offer =
             serde_json::from_slice(&offer).map_err(|error| failed(url, error.to_string()))?;
         Ok(remote)
@@ -129,7 +131,8 @@ impl Remote {
         params: Value,
     ) -> Result<Option<T>, SnapshotError> {
         let post = self.http.post(self.url.clone()).timeout(REQUEST_TIMEOUT);
-        let result = json_rpc::call(post, method, params, MAX_CHUNK_BYTES).await;
+        let limit = response_limit(method, &params);
+        let result = json_rpc::call(post, method, params, limit).await;
         result.map_err(|error| failed(&self.url, format!("{method} failed: {error}")))
     }
 
@@ -169,7 +172,7 @@ impl Remote {
     }
 
     async fn record(&self) -> Result<Bytes, SnapshotError> {
-        self.fetch(&format!("/state/{}/record", self.offer.height)).await
+        self.fetch(&format!("/state/{}/record", self.offer.height), MAX_RECEIPTS_BYTES).await
     }
 
     async fn block(&self, height: Height) -> Result<Commit, SnapshotError> {
@@ -206,17 +209,17 @@ impl Remote {
     }
 
     /// Downloads with retries, so that a long sync survives a short outage.
-    async fn fetch(&self, path: &str) -> Result<Bytes, SnapshotError> {
+    async fn fetch(&self, path: &str, limit: usize) -> Result<Bytes, SnapshotError> {
         for _ in 1..MAX_ATTEMPTS {
-            match self.fetch_once(path).await {
+            match self.fetch_once(path, limit).await {
                 Err(SnapshotError::Source { .. }) => tokio::time::sleep(RETRY_DELAY).await,
                 done => return done,
             }
         }
-        self.fetch_once(path).await
+        self.fetch_once(path, limit).await
     }
 
-    async fn fetch_once(&self, path: &str) -> Result<Bytes, SnapshotError> {
+    async fn fetch_once(&self, path: &str, limit: usize) -> Result<Bytes, SnapshotError> {
         let url = ande_net::peer::join(&self.url, path);
         let failed = |reason: String| failed(&self.url, reason);
         let response = self.http.get(url).timeout(REQUEST_TIMEOUT).send().await;
@@ -229,10 +232,7 @@ impl Remote {
             }
             other => return Err(failed(format!("the node responded with HTTP status {other}"))),
         }
-        let body = ande_net::http_client::body(response, MAX_CHUNK_BYTES).await;
-        let body = body.map_err(|error| failed(error.to_string()))?;
-        body.map(Bytes::from)
-            .ok_or_else(|| failed("the response exceeds the size limit".to_owned()))
+        body(response, limit).await.map(Bytes::from).map_err(|error| failed(error.to_string()))
     }
 }
 
@@ -241,7 +241,8 @@ impl ChunkSource for Remote {
         let remote = &*self;
         let chunks = wants.iter().map(|want| async move {
             let piece = hex::encode(want.to_bytes());
-            let bytes = remote.fetch(&format!("/state/{}/{piece}", remote.offer.height)).await?;
+            let path = format!("/state/{}/{piece}", remote.offer.height);
+            let bytes = remote.fetch(&path, MAX_CHUNK_BYTES).await?;
             StateChunk::from_bytes(&bytes).map_err(|error| failed(&remote.url, error.to_string()))
         });
         futures::stream::iter(chunks).buffered(MAX_CONCURRENT_REQUESTS).try_collect().await

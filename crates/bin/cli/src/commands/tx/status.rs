@@ -4,6 +4,7 @@ use std::{fmt::Write as _, time::Duration};
 
 use alloy::primitives::B256;
 use ande_client::text::plain;
+use ande_net::http_client::{MAX_REPORT_BYTES, json_body};
 use clap::Args;
 use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use humantime::parse_duration;
@@ -39,7 +40,8 @@ impl StatusArgs {
             bail!("the node at {} does not know the transaction {hash}", self.node);
         }
         ensure!(status.is_success(), "the node at {} returned HTTP {status}", self.node);
-        let found: Value = answer.json().await.wrap_err("the response is not JSON")?;
+        let json = json_body(answer, MAX_REPORT_BYTES).await?;
+        let found: Value = serde_json::from_slice(&json).wrap_err("the response is not JSON")?;
         output.show(&found, text)
     }
 }

@@ -4,18 +4,17 @@ use std::time::Duration;
 
 use alloy::primitives::Address;
 use ande_client::{provider::provider, text::plain};
-use ande_net::http_client::json_rpc;
+use ande_execution::MAX_GENESIS_BYTES;
+use ande_net::http_client::{MAX_REPORT_BYTES, json_rpc};
 use eyre::{Context as _, ContextCompat as _, Result, ensure, eyre};
 use serde::Deserialize;
 use serde_json::json;
 use url::Url;
 
-use super::role::Endpoints;
+use super::{role::Endpoints, source::read_document};
 
 /// Timeout for each request, including the download of the genesis.
 const TIMEOUT: Duration = Duration::from_secs(60);
-/// Maximum size of the status response of an untrusted node.
-const MAX_STATUS_BYTES: usize = 4 << 20;
 
 /// A running node that stands in for a network file.
 #[derive(Debug)]
@@ -66,7 +65,7 @@ impl RunningNode {
         let http = ande_net::http_client::within([node], TIMEOUT).build()?;
         let request = http.post(node.clone());
         let Status { chain, l1 } =
-            json_rpc::call(request, "ande_status", json!([]), MAX_STATUS_BYTES).await.map_err(
+            json_rpc::call(request, "ande_status", json!([]), MAX_REPORT_BYTES).await.map_err(
                 |error| eyre!("cannot read the status of {node}: {}", plain(&error.to_string())),
             )?;
         let l1 = l1.wrap_err(
@@ -75,10 +74,8 @@ impl RunningNode {
         )?;
         self.check_consensus(l1.consensus, endpoints).await?;
         let url = node.join("/genesis.json")?;
-        let response = http.get(url.clone()).send().await?.error_for_status();
-        let response =
-            response.wrap_err_with(|| format!("no genesis at {}", plain(url.as_str())))?;
-        let genesis = response.text().await?.trim_start_matches('\u{feff}').to_owned();
+        let genesis = read_document(http.get(url.clone()), MAX_GENESIS_BYTES).await;
+        let genesis = genesis.wrap_err_with(|| format!("no genesis at {}", plain(url.as_str())))?;
         Ok(Supplied { chain, l1, genesis })
     }
 

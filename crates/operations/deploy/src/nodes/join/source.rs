@@ -3,12 +3,15 @@
 use std::{fmt, path::PathBuf, str::FromStr, time::Duration};
 
 use ande_config::NetworkFile;
-use ande_net::http_client::is_loopback;
+use ande_net::http_client::{MAX_REPORT_BYTES, body, is_loopback, parsed_size};
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
 /// Timeout for the download.
 const TIMEOUT: Duration = Duration::from_secs(120);
+/// Maximum ratio of a large document's parsed size to its length. A genesis of empty accounts
+/// without any whitespace has a ratio below 6.
+const MAX_PARSED_FACTOR: usize = 6;
 
 /// The value of `--network`.
 #[derive(Clone, Debug)]
@@ -71,11 +74,19 @@ async fn download(url: &Url) -> Result<String> {
          file from the chain's team"
     );
     let http = ande_net::http_client::within([url], TIMEOUT).https_only(!is_local).build()?;
-    let mut response = http.get(url.clone()).send().await?.error_for_status()?;
-    let mut bytes = Vec::new();
-    while let Some(chunk) = response.chunk().await? {
-        bytes.extend_from_slice(&chunk);
-        ensure!(bytes.len() <= NetworkFile::MAX_BYTES, "it is too large for a network file");
-    }
-    Ok(String::from_utf8(bytes)?.trim_start_matches('\u{feff}').to_owned())
+    read_document(http.get(url.clone()), NetworkFile::MAX_BYTES).await
+}
+
+/// Downloads a genesis or a network file, and removes its byte order mark. `limit` counts only
+/// bytes, so that every file that a node accepts from its disk can also be downloaded.
+pub(super) async fn read_document(get: reqwest::RequestBuilder, limit: usize) -> Result<String> {
+    let bytes = body(get.send().await?.error_for_status()?, limit).await?;
+    ensure!(
+        parsed_size(&bytes) <= MAX_REPORT_BYTES.max(MAX_PARSED_FACTOR * bytes.len()),
+        "it has too many JSON values for a file of {} bytes; check the URL, or use another server",
+        bytes.len()
+    );
+    let mut text = String::from_utf8(bytes)?;
+    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
+    Ok(text)
 }

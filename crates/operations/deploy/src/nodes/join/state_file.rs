@@ -39,6 +39,7 @@ pub(super) async fn fetch(source: &Source, config: &NodeConfig, dir: &Path) -> R
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "a state has no maximum size, and goes to the disk")]
 async fn download(url: &Url, dir: &Path) -> Result<NamedTempFile> {
     let http = ande_net::http_client::builder([url], TIMEOUT).read_timeout(TIMEOUT).build()?;
     let mut response = http.get(url.clone()).send().await?.error_for_status()?;
