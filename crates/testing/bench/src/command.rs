@@ -40,6 +40,8 @@ async fn run(options: &Options) -> Result<()> {
         failover::run(options, times, dir.path(), &say).await
     } else if !options.sets.is_empty() {
         sets::run(options, dir.path(), &say).await
+    } else if options.worst_cases.worst_cases {
+        crate::worst_cases::run(options, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
     } else if options.overload {

@@ -6,6 +6,7 @@
 //! | `options`, `command` | the command line, and which measurement it asks for |
 //! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
 //! | `compare`, `soak`, `overload`, `states`, `failover`, `data`, `sets` | the other measurements |
+//! | `worst_cases` | the cost of the worst request for every RPC method |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive`, `pacing` | sends transactions and watches until they are in blocks |
 //! | `signed`, `token` | transactions, signed before the clock starts |
@@ -36,6 +37,7 @@ mod steps;
 mod target;
 mod token;
 mod validators;
+mod worst_cases;
 
 /// The allocator of packaged nodes, because `data` and the execution bound run in this process.
 #[cfg(feature = "jemalloc")]

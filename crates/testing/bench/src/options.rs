@@ -30,6 +30,7 @@ use crate::contracts::{
                   cargo xtask bench --percent 80 --block-time-ms 1000\n  \
                   cargo xtask bench --json > bench.json\n  cargo xtask bench --soak 10 --rate 1000\n  \
                   cargo xtask bench --soak 10 --final-after 900 --node-config evm.proof_blocks=1\n  \
+                  cargo xtask bench --worst-cases --methods ots_,eth_getProof\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
                   cargo xtask bench --failover 30 --block-time-ms 200"
@@ -126,6 +127,8 @@ pub(crate) struct Options {
     pub(crate) loads: Vec<Load>,
     #[command(flatten)]
     pub(crate) contracts: ContractOptions,
+    #[command(flatten)]
+    pub(crate) worst_cases: crate::worst_cases::WorstCaseOptions,
 }
 
 /// The environment variable that sets a configuration key.

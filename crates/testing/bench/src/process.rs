@@ -57,13 +57,12 @@ impl Usage {
                 *stages.entry(stage).or_default() += cpu;
             }
         }
-        let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
-        let resident = status
-            .lines()
-            .find_map(|line| line.strip_prefix("VmRSS:"))
-            .and_then(|rest| rest.split_whitespace().next())
-            .wrap_err("no VmRSS")?;
-        Ok(Self { cpu, stages, memory: resident.parse::<u64>()? * 1024 })
+        Ok(Self { cpu, stages, memory: status_bytes(pid, "VmRSS:")? })
+    }
+
+    /// Returns the peak of a process's resident memory in bytes.
+    pub(crate) fn peak_memory(pid: u32) -> Result<u64> {
+        status_bytes(pid, "VmHWM:")
     }
 
     /// Of several processes together.
@@ -123,6 +122,13 @@ impl PeakMemory {
         drop(self.stop);
         self.task.await?
     }
+}
+
+/// Reads a size from the `status` file of a process.
+fn status_bytes(pid: u32, key: &str) -> Result<u64> {
+    let status = fs::read_to_string(format!("/proc/{pid}/status"))?;
+    let kib = status.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next());
+    Ok(kib.wrap_err_with(|| format!("process {pid} has no {key}"))?.parse::<u64>()? * 1024)
 }
 
 /// Name and CPU time in a `stat` of a process or a thread.

@@ -30,7 +30,8 @@ impl fmt::Display for Subject {
 }
 
 /// The options that select another benchmark, in which --loads and the options below have no effect.
-pub(crate) const OTHER_BENCHMARKS: [&str; 10] = [
+pub(crate) const OTHER_BENCHMARKS: [&str; 11] = [
+    "worst_cases",
     "transfers",
     "transfers_only",
     "sustained",
