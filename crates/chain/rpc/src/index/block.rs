@@ -1,7 +1,7 @@
 //! Extracts what the index keeps of a block.
 
 use alloy_primitives::{Address, B256};
-use ande_execution::{ExecutedReceipt, StoredReceipts};
+use ande_execution::{ReadError, ReceiptView, StoredReceipts};
 use ande_primitives::Block;
 use fjall::Slice;
 
@@ -90,10 +90,18 @@ impl BlockSummary {
 
 /// Whether an address sent or received the signed transaction `raw`, was created by it, or emitted
 /// one of its logs.
-#[must_use]
-pub fn involves(address: &Address, raw: &[u8], executed: &ExecutedReceipt) -> bool {
-    parties(raw, executed.sender, executed.contract_address).any(|party| party == *address)
-        || executed.receipt.logs.iter().any(|log| log.address == *address)
+///
+/// # Errors
+/// The stored receipt is damaged.
+pub fn involves(
+    address: &Address,
+    raw: &[u8],
+    receipt: &ReceiptView<'_>,
+) -> Result<bool, ReadError> {
+    let mut is_involved =
+        parties(raw, receipt.sender, receipt.contract_address).any(|party| party == *address);
+    receipt.for_each_log(|emitter, _| is_involved |= emitter == address)?;
+    Ok(is_involved)
 }
 
 fn parties(raw: &[u8], sender: Address, created: Option<Address>) -> impl Iterator<Item = Address> {

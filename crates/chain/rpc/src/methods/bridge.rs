@@ -5,7 +5,7 @@ use std::sync::Arc;
 use alloy::sol_types::SolCall as _;
 use alloy_primitives::{Address, Bytes, U64, U256};
 use ande_contracts::{AndeBridge, AndeGate};
-use ande_execution::{EvmReader, GATE};
+use ande_execution::EvmReader;
 use ande_l1::{
     Attestation, L1View, RootRecord, find_withdrawal, newest_settled_batch, stored_withdrawal,
 };
@@ -15,11 +15,10 @@ use super::{
     ande::MAX_STORED,
     args::Args,
     forced,
-    returned_deposit::{failed_on_arrival, returned_as},
+    returned_deposit::{failed_on_arrival, logs_of_gate, returned_as},
 };
 use crate::{
     RpcError,
-    chain::receipts_of,
     context::Context,
     views::{DepositView, MessageProof, MessageState, MessageView},
 };
@@ -161,9 +160,8 @@ pub(crate) async fn get_attestation(
 
 /// Reads a message from the receipts of its block.
 fn sent_in(evm: &EvmReader, block: u64, number: u64) -> Result<AndeGate::Message, RpcError> {
-    let receipts = receipts_of(evm, block)?;
-    let logs = receipts.receipts.iter().flat_map(|one| &one.receipt.logs);
-    find_withdrawal(logs.filter(|log| log.address == GATE).map(|log| &log.data), number)
+    let logs = logs_of_gate(evm.stored_receipts(block)?.iter())?;
+    find_withdrawal(logs.iter().map(|log| &log.data), number)
         .ok_or(RpcError::Internal("the block has no such message"))
 }
 

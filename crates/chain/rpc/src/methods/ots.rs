@@ -5,9 +5,9 @@ use std::{ops::Range, sync::Arc};
 
 use alloy::{
     consensus::Transaction as _,
-    rpc::types::{Block, BlockTransactions, TransactionReceipt},
+    rpc::types::{Block, BlockTransactions},
 };
-use alloy_primitives::{Address, B256, Bytes, U256};
+use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use alloy_rpc_types_trace::{
     otterscan::{
         BlockDetails, ContractCreator, InternalIssuance, InternalOperation, OperationType,
@@ -17,12 +17,13 @@ use alloy_rpc_types_trace::{
         Action, CallType, CreationMethod, LocalizedTransactionTrace, TraceOutput, TransactionTrace,
     },
 };
-use ande_primitives::Height;
+use ande_execution::IndexedReceipts;
+use ande_primitives::{Height, Transactions};
 
-use super::{args::Args, receipts, trace};
+use super::{args::Args, receipts::eth_receipt, trace};
 use crate::{
     RpcError,
-    chain::{TimedHeader, eth_block},
+    chain::{Body, TimedHeader, block_rlp, envelope, eth_block, eth_transaction},
     context::Context,
 };
 
@@ -48,7 +49,16 @@ pub(crate) async fn get_header_by_number(
     let Some(height) = context.eth_height(args.required_reference(0)?).await? else {
         return Ok(None);
     };
-    Ok(context.eth_block(height, false).await?.map(|block| block.header))
+    let Some(body) = context.body(height).await? else { return Ok(None) };
+    Ok(Some(body.sealed.timed_header(without_transactions(&body)?.header)))
+}
+
+/// Converts a block without hashing or decoding its transactions.
+fn without_transactions(body: &Body) -> Result<Block, RpcError> {
+    let empty = Body { sealed: body.sealed.clone(), transactions: Transactions::default() };
+    let mut block = eth_block(&empty, false, |_| None)?;
+    block.header.size = Some(U256::from(block_rlp(body).len()));
+    Ok(block)
 }
 
 /// The frames whose effects stayed: neither they nor what called them failed.
@@ -151,28 +161,21 @@ pub(crate) async fn trace_transaction(
     Ok(traces.map(entries))
 }
 
-/// A block with its receipts.
-async fn executed(
+/// Runs `read` on a block and its receipts, whose logs are not decoded.
+async fn read_block<T: Send + 'static>(
     context: &Context,
     height: Option<Height>,
-    full: bool,
-) -> Result<Option<(Block, Vec<TransactionReceipt>)>, RpcError> {
+    read: impl FnOnce(&Body, &IndexedReceipts) -> Result<T, RpcError> + Send + 'static,
+) -> Result<Option<T>, RpcError> {
     let Some(height) = height else { return Ok(None) };
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
-    // The genesis has none.
-    let stored = match body.transactions.is_empty() {
-        true => None,
-        false => Some(context.receipts(height.0).await?),
+    // An empty block needs no receipts, which may be pruned.
+    let receipts = match body.transactions.is_empty() {
+        true => Arc::default(),
+        false => context.indexed_receipts(height.0).await?,
     };
-    context
-        .heavy_reads
-        .run(move || {
-            let receipts = stored.map_or(Ok(Vec::new()), |stored| receipts::all(&body, &stored))?;
-            let sender = |index: usize| receipts.get(index).map(|receipt| receipt.from);
-            Ok(Some((eth_block(&body, full, sender)?, receipts)))
-        })
-        .await
+    context.heavy_reads.run(move || read(&body, &receipts).map(Some)).await
 }
 
 /// A block, by number or hash, with the sum of its fees. Nobody is rewarded for a block.
@@ -181,13 +184,18 @@ pub(crate) async fn get_block_details(
     args: Args,
 ) -> Result<Option<BlockDetails>, RpcError> {
     let height = context.eth_height(args.required_reference(0)?).await?;
-    let Some((block, receipts)) = executed(&context, height, false).await? else {
-        return Ok(None);
+    let read = |body: &Body, receipts: &IndexedReceipts| {
+        let mut fees = U256::ZERO;
+        for (raw, receipt) in body.transactions.iter().zip(receipts.iter()) {
+            let price = envelope(raw)?.effective_gas_price(body.sealed.header.base_fee_per_gas);
+            fees += U256::from(receipt?.gas_used) * U256::from(price);
+        }
+        let block = without_transactions(body)?;
+        let mut details = BlockDetails::new(block, InternalIssuance::default(), fees);
+        details.block.transaction_count = body.transactions.len();
+        Ok(details)
     };
-    let fee =
-        |one: &TransactionReceipt| U256::from(one.gas_used) * U256::from(one.effective_gas_price);
-    let fees = receipts.iter().map(fee).sum();
-    Ok(Some(BlockDetails::new(block, InternalIssuance::default(), fees)))
+    read_block(&context, height, read).await
 }
 
 /// The transactions of a page. The last ones of the block are on the first page.
@@ -203,27 +211,32 @@ pub(crate) async fn get_block_transactions(
 ) -> Result<Option<OtsBlockTransactions>, RpcError> {
     let height = context.eth_height(args.required_reference(0)?).await?;
     let (number, size) = (args.index(1)?, args.index(2)?);
-    let Some((block, receipts)) = executed(&context, height, true).await? else {
-        return Ok(None);
+    let read = move |body: &Body, stored: &IndexedReceipts| {
+        let Body { sealed, transactions: raws } = body;
+        let (mut transactions, mut receipts) = (Vec::new(), Vec::new());
+        for index in page(raws.len(), number, size) {
+            let (raw, mut executed) = (&raws[index], stored.get(index)?.decode()?);
+            // The response has neither the logs nor their Bloom filter, which is expensive.
+            executed.receipt.logs = Vec::new();
+            let receipt = eth_receipt(sealed, &executed, index, raw, 0)?;
+            let receipt = receipt.map_inner(|inner| OtsReceipt {
+                status: inner.status(),
+                cumulative_gas_used: inner.cumulative_gas_used(),
+                logs: None,
+                logs_bloom: None,
+                r#type: inner.tx_type() as u8,
+            });
+            receipts
+                .push(OtsTransactionReceipt { receipt, timestamp: Some(sealed.header.timestamp) });
+            let position = Some((sealed.as_ref(), index as u64));
+            transactions.push(eth_transaction(raw, position, Some(executed.sender))?);
+        }
+        let transactions = BlockTransactions::Full(transactions);
+        let block = Block { transactions, ..without_transactions(body)? };
+        let fullblock = OtsBlock { block, transaction_count: raws.len() };
+        Ok(OtsBlockTransactions { fullblock, receipts })
     };
-    let timestamp = Some(block.header.timestamp);
-    let page = page(receipts.len(), number, size);
-    let receipts = receipts[page.clone()].iter().cloned().map(|receipt| {
-        let receipt = receipt.map_inner(|inner| OtsReceipt {
-            status: inner.status(),
-            cumulative_gas_used: inner.cumulative_gas_used(),
-            logs: None,
-            logs_bloom: None,
-            r#type: inner.tx_type() as u8,
-        });
-        OtsTransactionReceipt { receipt, timestamp }
-    });
-    let receipts = receipts.collect();
-    let mut fullblock: OtsBlock = block.into();
-    if let BlockTransactions::Full(all) = &mut fullblock.block.transactions {
-        *all = all.drain(page).collect();
-    }
-    Ok(Some(OtsBlockTransactions { fullblock, receipts }))
+    read_block(&context, height, read).await
 }
 
 /// The first block after which `holds` is true. It has to stay so.
@@ -257,10 +270,15 @@ pub(crate) async fn get_transaction_by_sender_and_nonce(
             first_block(latest, |number| Ok(evm.account(number, sender)?.nonce > nonce))
         })
         .await?;
-    let Some((block, _)) = executed(&context, found, true).await? else { return Ok(None) };
-    let mut all = block.transactions.into_transactions();
-    let sent = all.find(|it| it.inner.signer() == sender && it.nonce() == nonce);
-    Ok(sent.map(|transaction| *transaction.inner.tx_hash()))
+    let read = move |body: &Body, receipts: &IndexedReceipts| {
+        for (raw, receipt) in body.transactions.iter().zip(receipts.iter()) {
+            if receipt?.sender == sender && envelope(raw)?.nonce() == nonce {
+                return Ok(Some(keccak256(raw)));
+            }
+        }
+        Ok(None)
+    };
+    Ok(read_block(&context, found, read).await?.flatten())
 }
 
 /// Who created a contract, and in which transaction; none for those of the genesis.

@@ -2,7 +2,7 @@
 //! [involve](involves) an address, in pages.
 //!
 //! A client names a page by a block number, so a page always ends with a whole block and can be
-//! longer than requested. Both methods return the newest transaction first. The *first* page has
+//! longer than requested. It is shorter if the next block would make the response too large. Both methods return the newest transaction first. The *first* page has
 //! the newest transactions, and the *last* page the oldest.
 
 use std::{ops::Range, sync::Arc};
@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, eth_transaction, json_size},
+    chain::{Body, eth_transaction},
     context::Context,
     index::{Order, Query, Search, Step, involves},
 };
@@ -28,6 +28,8 @@ use crate::{
 const MAX_PAGE_SIZE: u64 = 1_000;
 /// Size of a transaction and its receipt in JSON, without the input and the logs.
 const ENTRY_OVERHEAD: usize = 2_000;
+/// Size of a log in JSON, without its address, topics and data.
+const LOG_OVERHEAD: usize = 360;
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -50,8 +52,6 @@ struct Receipt {
 struct Entry {
     transaction: Transaction,
     receipt: Receipt,
-    /// The approximate size of both in JSON.
-    bytes: usize,
 }
 
 /// Returns the page below a block. Block 0 selects the first page.
@@ -100,17 +100,27 @@ async fn collect(
             return Ok((entries, false));
         };
         let Some(body) = context.body(Height(block)).await? else { continue };
-        // Half of a response stays free for the block that completes the page.
-        let is_full = entries.len() as u64 >= size || bytes > limits.answer_bytes as usize / 2;
-        // A full page only needs to know whether another transaction follows.
-        let most = if is_full { 1 } else { usize::MAX };
+        // Only a page's first block may use more than half of a response.
+        let capacity = match entries.len() as u64 {
+            0 => limits.answer_bytes as usize,
+            count if count >= size => 0,
+            _ => (limits.answer_bytes as usize / 2).saturating_sub(bytes),
+        };
         let found =
-            context.read_heavy(move |evm| read(evm, &body, transactions, &address, most)).await?;
-        if is_full && !found.is_empty() {
-            return Ok((entries, true));
+            context.read_heavy(move |evm| read(evm, &body, transactions, &address, capacity));
+        match found.await? {
+            Some((found, found_bytes)) => {
+                entries.extend(found);
+                bytes += found_bytes;
+            }
+            None if entries.is_empty() => {
+                return Err(RpcError::TooLarge(format!(
+                    "the transactions of the address in block {block} are larger than a response \
+                     may be: search from that block to skip them"
+                )));
+            }
+            None => return Ok((entries, true)),
         }
-        bytes += found.iter().map(|entry| entry.bytes).sum::<usize>();
-        entries.extend(found);
     }
     if entries.is_empty() {
         return Err(RpcError::Unavailable(format!(
@@ -159,39 +169,39 @@ impl Candidates {
     }
 }
 
-/// Returns the first `most` of a block's `transactions` that involve the address.
+/// Returns those of a block's `transactions` that involve the address, with their approximate size
+/// in JSON. Returns `None`, without decoding a receipt, if that size exceeds `capacity`.
 fn read(
     evm: &EvmReader,
     Body { sealed, transactions: raws }: &Body,
     transactions: Option<Vec<u16>>,
     address: &Address,
-    most: usize,
-) -> Result<Vec<Entry>, RpcError> {
+    capacity: usize,
+) -> Result<Option<(Vec<Entry>, usize)>, RpcError> {
     let transactions = transactions.unwrap_or_else(|| (0..=u16::MAX).take(raws.len()).collect());
     let stored = evm.stored_receipts(sealed.header.number)?;
-    let mut entries = Vec::new();
+    let (mut involved, mut bytes) = (Vec::new(), 0);
     for selected in stored.select(transactions) {
         let (index, view) = selected?;
         let raw = raws.get(usize::from(index));
         let raw = raw.ok_or(RpcError::Internal("a receipt of the block has no transaction"))?;
-        let executed = view.decode()?;
-        if !involves(address, raw, &executed) {
-            continue;
-        }
-        let receipt = eth_receipt(sealed, &executed, index.into(), raw, view.first_log())?;
-        let logs: usize = receipt.inner.logs().iter().map(json_size).sum();
-        entries.push(Entry {
-            transaction: eth_transaction(
-                raw,
-                Some((sealed.as_ref(), index.into())),
-                Some(view.sender),
-            )?,
-            receipt: Receipt { receipt, timestamp: sealed.header.timestamp },
-            bytes: ENTRY_OVERHEAD + 2 * raw.len() + logs,
-        });
-        if entries.len() == most {
-            break;
+        if involves(address, raw, &view)? {
+            bytes += ENTRY_OVERHEAD + 2 * (raw.len() + view.size());
+            view.for_each_log(|_, _| bytes += LOG_OVERHEAD)?;
+            if bytes > capacity {
+                return Ok(None);
+            }
+            involved.push((index, raw, view));
         }
     }
-    Ok(entries)
+    let mut entries = Vec::new();
+    for (index, raw, view) in involved {
+        let receipt = eth_receipt(sealed, &view.decode()?, index.into(), raw, view.first_log())?;
+        let position = Some((sealed.as_ref(), index.into()));
+        entries.push(Entry {
+            transaction: eth_transaction(raw, position, Some(view.sender))?,
+            receipt: Receipt { receipt, timestamp: sealed.header.timestamp },
+        });
+    }
+    Ok(Some((entries, bytes)))
 }

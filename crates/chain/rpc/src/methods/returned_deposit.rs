@@ -5,7 +5,7 @@
 use alloy::{rpc::types::Filter, sol_types::SolEvent as _};
 use alloy_primitives::{B256, Log, U256};
 use ande_contracts::AndeGate::{Received, SentBack};
-use ande_execution::GATE;
+use ande_execution::{GATE, ReadError, ReceiptView};
 use ande_l1::stored_return;
 
 use super::log_search::find;
@@ -57,17 +57,21 @@ pub(super) async fn failed_on_arrival(
 async fn gate_logs(context: &Context, block: u64) -> Result<Vec<Log>, RpcError> {
     let _block = context.block_reads.acquire().await;
     let Some(receipts) = context.receipts_if_any(block).await? else { return Ok(Vec::new()) };
-    let read = move || {
-        let mut logs = Vec::new();
-        for receipt in receipts.iter() {
-            let (receipt, mut has_any) = (receipt?, false);
-            receipt.for_each_log(|address, _| has_any |= *address == GATE)?;
-            if has_any {
-                let all = receipt.decode()?.receipt.logs;
-                logs.extend(all.into_iter().filter(|log| log.address == GATE));
-            }
+    context.state_reads.run(move || Ok(logs_of_gate(receipts.iter())?)).await
+}
+
+/// Returns the gate's logs, and decodes only the receipts that have one.
+pub(super) fn logs_of_gate<'a>(
+    receipts: impl Iterator<Item = Result<ReceiptView<'a>, ReadError>>,
+) -> Result<Vec<Log>, ReadError> {
+    let mut logs = Vec::new();
+    for receipt in receipts {
+        let (receipt, mut has_any) = (receipt?, false);
+        receipt.for_each_log(|address, _| has_any |= *address == GATE)?;
+        if has_any {
+            let all = receipt.decode()?.receipt.logs;
+            logs.extend(all.into_iter().filter(|log| log.address == GATE));
         }
-        Ok(logs)
-    };
-    context.state_reads.run(read).await
+    }
+    Ok(logs)
 }

@@ -16,6 +16,9 @@ use crate::{
     context::Context,
 };
 
+/// Minimum size of a transaction in JSON, beyond twice its encoded size.
+const TRANSACTION_OVERHEAD: usize = 300;
+
 pub(crate) async fn status(context: Arc<Context>, _: Args) -> Result<TxpoolStatus, RpcError> {
     let status = context.services.ingress.status();
     Ok(TxpoolStatus { pending: status.pending as u64, queued: status.queued as u64 })
@@ -42,8 +45,10 @@ fn sorted<T>(
 
 pub(crate) async fn content(context: Arc<Context>, _: Args) -> Result<TxpoolContent, RpcError> {
     let ingress = context.services.ingress.clone();
-    // Hex doubles the size. Otherwise the node would convert the whole mempool before it finds that out.
-    if 2 * ingress.status().bytes > context.services.limits.answer_bytes as usize {
+    // Without this check, the node would convert the whole mempool before it rejects the response.
+    let status = ingress.status();
+    let least_bytes = 2 * status.bytes + TRANSACTION_OVERHEAD * (status.pending + status.queued);
+    if least_bytes > context.services.limits.answer_bytes as usize {
         let text = "the mempool is larger than a response may be: use txpool_contentFrom or txpool_inspect";
         return Err(RpcError::TooLarge(text.into()));
     }

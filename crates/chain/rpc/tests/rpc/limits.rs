@@ -302,7 +302,8 @@ async fn calls_with_large_parsed_parameters_wait_for_each_other() {
 #[tokio::test]
 async fn a_mempool_that_no_response_can_hold_is_not_converted() {
     let node = Node::start_with(RpcLimits { answer_bytes: 1024, ..RpcLimits::default() }).await;
-    for nonce in 0..6 {
+    // The encoded transactions would fit, but not their fields in JSON.
+    for nonce in 0..3 {
         node.call("eth_sendRawTransaction", json!([transfer(11, nonce)])).await.unwrap();
     }
     let error = node.call_ops("txpool_content", json!([])).await.unwrap_err();

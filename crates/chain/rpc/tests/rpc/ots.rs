@@ -1,6 +1,7 @@
 //! `ots_*`, as Otterscan asks.
 
 use alloy_primitives::{Bytes, TxKind, U256, bytes, keccak256};
+use ande_rpc::{RpcApis, RpcLimits};
 use serde_json::{Value, json};
 
 use crate::fixture::{LOGGER, Node, REVERTER, invoke, log, wallet};
@@ -28,6 +29,8 @@ async fn blocks_transactions_and_contracts_are_explored() {
     let details = ask("ots_getBlockDetails", json!([2])).await;
     assert_eq!(header["hash"], details["block"]["hash"]);
     assert_eq!(details["block"]["transactionCount"], 3);
+    let block = ask("eth_getBlockByNumber", json!(["0x2", false])).await;
+    assert_eq!([&header["size"], &details["block"]["size"]], [&block["size"]; 2]);
     assert_eq!(ask("ots_getBlockDetailsByHash", json!([header["hash"]])).await, details);
     let receipts = ask("eth_getBlockReceipts", json!(["0x2"])).await;
     let number = |value: &Value| value.as_str().unwrap().parse::<U256>().unwrap();
@@ -40,7 +43,11 @@ async fn blocks_transactions_and_contracts_are_explored() {
     let shown = &page["fullblock"]["transactions"];
     assert_eq!((&shown[0]["hash"], &shown[1]["hash"]), (&json!(hashes[1]), &json!(hashes[2])));
     assert_eq!(shown[0]["input"], "0x6760015f", "the selector is enough");
-    assert_eq!(page["receipts"][1]["transactionHash"], json!(hashes[2]));
+    assert_eq!(page["fullblock"]["transactionCount"], 3);
+    let receipt = ask("eth_getTransactionReceipt", json!([hashes[2]])).await;
+    for field in ["transactionHash", "transactionIndex", "from", "gasUsed", "cumulativeGasUsed"] {
+        assert_eq!(page["receipts"][1][field], receipt[field], "{field}");
+    }
     let page = ask("ots_getBlockTransactions", json!([2, 1, 2])).await;
     assert_eq!(page["receipts"].as_array().unwrap().len(), 1);
     assert_eq!(page["receipts"][0]["status"], "0x0");
@@ -78,5 +85,26 @@ async fn blocks_transactions_and_contracts_are_explored() {
         ("ots_getTransactionError", json!([keccak256("none")])),
     ] {
         assert_eq!(ask(method, unknown).await, Value::Null, "{method}");
+    }
+}
+
+#[tokio::test]
+async fn a_page_ends_before_a_block_that_does_not_fit_the_response() {
+    let limits = RpcLimits { answer_bytes: 16_000, ..RpcLimits::default() };
+    let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
+    for nonces in [0..1, 1..21, 21..22] {
+        node.block(nonces.map(|nonce| log(11, nonce, 1)).collect()).await;
+    }
+    for (method, end, nonce) in [
+        ("ots_searchTransactionsBefore", "lastPage", "0x15"),
+        ("ots_searchTransactionsAfter", "firstPage", "0x0"),
+    ] {
+        let search = async |block: u64| node.call_ops(method, json!([LOGGER, block, 25])).await;
+        let page = search(0).await.unwrap();
+        assert_eq!(page["txs"].as_array().unwrap().len(), 1);
+        assert_eq!((&page["txs"][0]["nonce"], &page[end]), (&json!(nonce), &json!(false)));
+        let error = search(if end == "lastPage" { 3 } else { 1 }).await.unwrap_err();
+        assert!(error["message"].as_str().unwrap().contains("in block 2 are larger"), "{error}");
+        assert_eq!(search(2).await.unwrap()[end], true);
     }
 }

@@ -82,7 +82,8 @@ impl Node {
         cluster.node_mut(0)?.kill().await?;
         cluster.start_node_with(0, &[("ANDE_CHAIN__BLOCK_TIME_MS".into(), block_time)])?;
         let rpc = self.0.rpc()?;
-        wait_until("the node responds", START_TIMEOUT, async || Ok(rpc.height().await.ok())).await?;
+        wait_until("the node responds", START_TIMEOUT, async || Ok(rpc.height().await.ok()))
+            .await?;
         self.0.idle().await.map(drop)
     }
 
