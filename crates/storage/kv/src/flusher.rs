@@ -33,7 +33,7 @@ const WORKER_THREAD: &str = "fjall:worker";
 /// Seals the memtables of one database.
 #[derive(Debug)]
 pub struct Flusher {
-    memtable_bytes: u64,
+    sizes: Sizes,
     history: Mutex<History>,
 }
 
@@ -50,11 +50,11 @@ impl Flusher {
     #[must_use]
     pub const fn new(sizes: Sizes) -> Self {
         let history = History { journals: 1, busy: Vec::new() };
-        Self { memtable_bytes: sizes.memtable, history: Mutex::new(history) }
+        Self { sizes, history: Mutex::new(history) }
     }
 
-    /// Seals full memtables, and blocks while too many wait for a flush. Call it after each write
-    /// batch.
+    /// Seals full memtables, and blocks while too many memtables or too many bytes wait for a flush.
+    /// Call it after each write batch.
     ///
     /// When fjall has started a new journal, this also seals the memtables of the keyspaces that
     /// filled none during the previous journal. The others are about to fill theirs, and additional
@@ -69,7 +69,7 @@ impl Flusher {
         let were_busy = has_new_journal.then(|| std::mem::take(&mut history.busy));
         for (position, table) in tables.iter().enumerate() {
             let size = table.tree.active_memtable().size();
-            if size > full_size(table.path(), self.memtable_bytes) {
+            if size > full_size(table.path(), self.sizes.memtable) {
                 if !history.busy.contains(&position) {
                     history.busy.push(position);
                 }
@@ -78,7 +78,10 @@ impl Flusher {
                 seal(database, table)?;
             }
         }
-        Ok(())
+        wait_for_flushes(database, || {
+            database.write_buffer_size() <= self.sizes.unflushed(tables.len())
+                || tables.iter().all(|table| table.tree.sealed_memtable_count() == 0)
+        })
     }
 }
 
@@ -88,13 +91,18 @@ fn seal(database: &Database, table: &Keyspace) -> fjall::Result<()> {
     // Sync the journal first, so that no flushed file gets ahead of it. The worker's own sync may
     // have come too early.
     database.persist(PersistMode::SyncData)?;
-    while !can_seal(table) {
+    wait_for_flushes(database, || can_seal(table))?;
+    table.rotate_memtable().map(drop)
+}
+
+fn wait_for_flushes(database: &Database, is_enough: impl Fn() -> bool) -> fjall::Result<()> {
+    while !is_enough() {
         thread::sleep(FLUSH_POLL_INTERVAL);
         // A failed worker poisons the database, and `persist` then returns that error. Without this
         // call the loop would wait indefinitely for a flush that never comes.
         database.persist(PersistMode::Buffer)?;
     }
-    table.rotate_memtable().map(drop)
+    Ok(())
 }
 
 pub(crate) fn can_seal(table: &Keyspace) -> bool {
@@ -128,6 +136,21 @@ mod tests {
         assert!(tables[0].tree.active_memtable().size() > 0);
         Flusher::new(Sizes { memtable: 1, ..SIZES }).after_batch(&database, &tables).unwrap();
         assert_eq!(tables[0].tree.active_memtable().size(), 0);
+    }
+
+    #[test]
+    fn unflushed_writes_are_limited_in_bytes() {
+        let dir = tempfile::tempdir().unwrap();
+        let (database, tables) = open(dir.path(), SIZES, &TABLES).unwrap();
+        let sizes = Sizes { memtable: 10_000, ..SIZES };
+        let flusher = Flusher::new(sizes);
+        for key in 0..8_u8 {
+            // One batch fills a memtable many times over.
+            tables[usize::from(key % 2)].insert([key], vec![key; 100_000]).unwrap();
+            flusher.after_batch(&database, &tables).unwrap();
+            let is_flushed = tables.iter().all(|table| table.sealed_memtable_count() == 0);
+            assert!(is_flushed, "{} bytes wait", database.write_buffer_size());
+        }
     }
 
     #[test]

@@ -44,6 +44,22 @@ pub struct Sizes {
     pub memtable: u64,
 }
 
+impl Sizes {
+    /// Returns the maximum memory of a database with this many keyspaces. An open snapshot holds
+    /// all later writes in addition.
+    #[must_use]
+    pub const fn memory(self, tables: usize) -> usize {
+        // fjall counts neither the allocator's rounding of a cached block, nor the skip list node
+        // and the two allocations of a memtable entry.
+        (self.cache * 5 / 4 + self.unflushed(tables) * 3 / 2) as usize
+    }
+
+    /// Returns the limit for the active and the sealed memtables of all keyspaces together.
+    const fn unflushed(self, tables: usize) -> u64 {
+        2 * tables as u64 * self.memtable
+    }
+}
+
 /// Why a database was not opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {

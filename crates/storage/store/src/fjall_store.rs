@@ -29,6 +29,9 @@ fn failed(doing: &'static str) -> impl FnOnce(fjall::Error) -> KvError {
 }
 
 impl FjallStore {
+    /// Maximum memory of the block cache and the memtables.
+    pub(crate) const MEMORY: usize = SIZES.memory(Space::ALL.len());
+
     /// Opens or creates the store in a directory of its own.
     ///
     /// # Errors
@@ -73,7 +76,9 @@ impl KvStore for FjallStore {
     }
 
     fn clear(&self, space: Space) -> Result<(), KvError> {
-        self.keyspace(space).clear().map_err(failed("clear a keyspace"))
+        // Without the flush, fjall would count the dropped memtables as unflushed permanently.
+        let keyspace = self.keyspace(space);
+        keyspace.flush(true).and_then(|()| keyspace.clear()).map_err(failed("clear a keyspace"))
     }
 
     fn sync(&self) -> Result<(), KvError> {

@@ -9,15 +9,20 @@ use std::{
 };
 
 use alloy_primitives::{B256, map::B256Map};
-use ande_primitives::{Block, Height, Transactions};
+use ande_primitives::{Block, Height, MAX_BLOCK_TRANSACTIONS};
 use parking_lot::{Mutex, RwLock};
-use tokio::sync::mpsc;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::{KvBatch, KvError, KvStore, Space, Store, StoreError, role::Role};
 
 const MARKER: &[u8] = b"persisted";
 /// Blocks that may wait for the index before the commit path waits for it.
 const QUEUE: usize = 64;
+/// The same limit for the transactions of these blocks.
+const QUEUED_TRANSACTIONS: usize = 2 * MAX_BLOCK_TRANSACTIONS;
+/// Maximum memory of the waiting transactions. Each has a hash, an entry in the overlay and an
+/// entry in the write batch.
+pub(crate) const QUEUE_MEMORY: usize = QUEUED_TRANSACTIONS * 384;
 /// Blocks after which the index is made durable; at most these are replayed after a power cut.
 const SYNC_EVERY: usize = 64;
 
@@ -29,16 +34,19 @@ pub(crate) type Location = (Height, u32);
 pub(crate) struct IndexedBlock {
     height: Height,
     hash: B256,
-    transactions: Transactions,
+    transactions: Vec<B256>,
+    /// The block's share of [`QUEUED_TRANSACTIONS`], while it waits for the writer.
+    permit: Option<OwnedSemaphorePermit>,
 }
 
 impl IndexedBlock {
     pub(crate) fn from_block(block: &Block, hash: B256) -> Self {
-        Self { height: block.height(), hash, transactions: block.transactions.clone() }
+        let transactions = block.transactions.hashes().to_vec();
+        Self { height: block.height(), hash, transactions, permit: None }
     }
 
     fn entries(&self) -> impl Iterator<Item = (B256, Location)> {
-        (0u32..).zip(self.transactions.hashes()).map(|(index, hash)| (*hash, (self.height, index)))
+        (0u32..).zip(&self.transactions).map(|(index, hash)| (*hash, (self.height, index)))
     }
 }
 
@@ -52,6 +60,7 @@ pub(crate) struct TransactionIndex {
     overlay: Arc<Overlay>,
     failure: Arc<OnceLock<String>>,
     queue: Mutex<Option<mpsc::Sender<IndexedBlock>>>,
+    queued_transactions: Arc<Semaphore>,
     writer: Mutex<Option<JoinHandle<()>>>,
 }
 
@@ -79,6 +88,7 @@ impl TransactionIndex {
             overlay,
             failure,
             queue: Mutex::new(Some(sender)),
+            queued_transactions: Arc::new(Semaphore::new(QUEUED_TRANSACTIONS)),
             writer: Mutex::new(Some(writer)),
         })
     }
@@ -94,8 +104,10 @@ impl TransactionIndex {
     }
 
     /// Makes a committed block visible and hands it to the writer.
-    pub(crate) async fn add(&self, block: IndexedBlock) -> Result<(), StoreError> {
+    pub(crate) async fn add(&self, mut block: IndexedBlock) -> Result<(), StoreError> {
         self.overlay.write().extend(block.entries());
+        let count = block.transactions.len().min(QUEUED_TRANSACTIONS) as u32;
+        block.permit = Arc::clone(&self.queued_transactions).acquire_many_owned(count).await.ok();
         let queue = self.queue.lock().clone().ok_or(StoreError::Closed)?;
         if queue.send(block).await.is_err() {
             self.check()?;
@@ -298,4 +310,33 @@ pub(crate) fn hot(source: KvError) -> StoreError {
 
 fn describe(error: &KvError) -> String {
     format!("{error}: {}", error.source)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::{
+        pin::pin,
+        task::{Context, Waker},
+    };
+
+    use super::*;
+    use crate::MemoryStore;
+
+    #[tokio::test]
+    async fn a_commit_waits_while_the_queue_holds_too_many_transactions() {
+        let index = TransactionIndex::start(Arc::new(MemoryStore::default())).unwrap();
+        let block = || IndexedBlock {
+            height: Height(1),
+            hash: B256::ZERO,
+            transactions: vec![B256::ZERO; 2],
+            permit: None,
+        };
+        let queued = index.queued_transactions.try_acquire_many(QUEUED_TRANSACTIONS as u32 - 1);
+        let mut add = pin!(index.add(block()));
+        assert!(add.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_pending());
+        drop(queued.unwrap());
+        add.await.unwrap();
+        index.close();
+        assert_eq!(index.queued_transactions.available_permits(), QUEUED_TRANSACTIONS);
+    }
 }

@@ -75,3 +75,6 @@ pub use meta::{L1Cursor, STORAGE_VERSION};
 pub use reader::ChainReader;
 pub use sqlite_version::sqlite_version;
 pub use store::{Store, StoreOptions};
+
+/// Maximum memory of a store's transaction index and of its cache of recent blocks, in bytes.
+pub const STORE_MEMORY: usize = FjallStore::MEMORY + index::QUEUE_MEMORY + recent::MEMORY;

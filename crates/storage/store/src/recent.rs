@@ -6,6 +6,8 @@ use ande_primitives::{Commit, Height};
 
 /// Bytes of blocks kept. Above what one batch has, so that cutting one reads nothing from disk.
 const MAX_BYTES: usize = 8 << 20;
+/// Maximum memory of the decoded blocks, in which each transaction also has a handle and a hash.
+pub(crate) const MEMORY: usize = 2 * MAX_BYTES;
 /// Commits kept, however small they are.
 const MAX_COMMITS: usize = 1024;
 
