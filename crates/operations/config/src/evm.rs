@@ -27,12 +27,12 @@ pub struct RawEvm {
     /// receipts fail with code 4444, `pruned history unavailable`. This key does not prune blocks or
     /// transactions.
     pub receipt_blocks: Option<u64>,
-    /// Number of recent blocks for which `eth_getProof` is fast. The state changes of these blocks
-    /// stay in memory, in addition to `state_mib`. For an older block, such as `finalized`, the node
-    /// rebuilds the trie from the history on disk.
+    /// Maximum number of recent blocks for which `eth_getProof` is fast. The state changes of these
+    /// blocks stay in memory, so the node keeps fewer blocks when their changes exceed `state_mib`.
+    /// For an older block, such as `finalized`, the node rebuilds the trie from the history on disk.
     pub proof_blocks: usize,
     /// Size of the cache for accounts and storage slots of the latest state, in MiB. The node uses
-    /// the same amount again for the changes of recent blocks. It reads all other state from disk
+    /// up to the same amount again for the changes of recent blocks. It reads all other state from disk
     /// on demand.
     pub state_mib: usize,
     /// Whether the node keeps an index of logs and addresses, which it builds in the background.
@@ -155,11 +155,13 @@ impl Checker {
             None if raw.history == History::Named(NamedHistory::Archive) => (u64::MAX, None),
             None => (raw.history_blocks, raw.receipt_blocks),
         };
+        let state_bytes = self.count("evm.state_mib", raw.state_mib, 16, 1 << 20) << 20;
         StateOptions {
             history_blocks,
             receipt_blocks,
             recent: self.count("evm.proof_blocks", raw.proof_blocks, 1, 100_000),
-            state_bytes: self.count("evm.state_mib", raw.state_mib, 16, 1 << 20) << 20,
+            recent_bytes: state_bytes,
+            state_bytes,
             ..StateOptions::default()
         }
     }

@@ -22,9 +22,12 @@ use crate::{
     state::{BlockMeta, Prepared},
 };
 
-/// Maximum number of pending blocks. The least recently used block is evicted, and is executed
-/// again if consensus decides on it.
+/// Maximum number of pending blocks. Above this number or their memory limit, the least recently
+/// used block is evicted, and is executed again if consensus decides on it.
 const MAX_PENDING_BLOCKS: NonZeroUsize = NonZeroUsize::new(32).unwrap();
+/// The memory limit spares this many blocks, so that a rival whose execution ends late cannot evict
+/// the decided block just before its commit.
+const MIN_PENDING_BLOCKS: usize = 4;
 
 /// The results of executed blocks on the head, by their hashes.
 pub(super) struct PendingBlocks {
@@ -39,6 +42,8 @@ struct PendingBlock {
     /// The record is encoded while the validators vote.
     encoded: Arc<OnceLock<Bytes>>,
     prepared: Prepared,
+    /// The memory of the state changes, and of the receipts in both forms.
+    bytes: usize,
 }
 
 impl PendingBlocks {
@@ -70,11 +75,19 @@ impl PendingBlocks {
         if head.hash != header.parent_hash {
             return false;
         }
+        let receipt_bytes = size_of_val(receipts.receipts.as_slice()) + receipts.log_bytes();
+        let bytes = prepared.bytes() + 2 * receipt_bytes;
         let record = Record { header: Arc::new(header), receipts: Arc::new(receipts) };
         let encoded = Arc::new(OnceLock::new());
-        let (same, bytes) = (record.clone(), encoded.clone());
-        rayon::spawn(move || _ = bytes.get_or_init(|| same.encode()));
-        pending.put(meta.hash, PendingBlock { meta, record, encoded, prepared });
+        let (same, cell) = (record.clone(), encoded.clone());
+        rayon::spawn(move || _ = cell.get_or_init(|| same.encode()));
+        pending.put(meta.hash, PendingBlock { meta, record, encoded, prepared, bytes });
+        let limit = self.chain.store.options().pending_bytes;
+        while pending.len() > MIN_PENDING_BLOCKS
+            && pending.iter().map(|(_, it)| it.bytes).sum::<usize>() > limit
+        {
+            pending.pop_lru();
+        }
         true
     }
 

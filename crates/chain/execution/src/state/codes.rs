@@ -23,6 +23,9 @@ struct Generations {
 }
 
 impl Codes {
+    /// Maximum memory of the cache.
+    pub(super) const MEMORY: usize = 2 * GENERATION_BYTES;
+
     pub(super) fn get(&self, hash: &B256) -> Option<Bytes> {
         let mut generations = self.generations.lock();
         if let Some(code) = generations.young.get(hash) {

@@ -84,10 +84,19 @@ fn unreadable(table: Table, key: &[u8]) -> impl Fn(fjall::Error) -> StateError {
     }
 }
 
+const fn sizes(cache_bytes: u64) -> Sizes {
+    Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES }
+}
+
 impl Disk {
+    /// Returns the maximum memory of the block cache and the memtables.
+    pub(super) const fn memory(cache_bytes: u64) -> usize {
+        sizes(cache_bytes).memory(Table::ALL.len())
+    }
+
     /// Opens or creates the database, after migrating it if it has an older format.
     pub(super) fn open(dir: &Path, cache_bytes: u64) -> Result<Arc<Self>, StateError> {
-        let sizes = Sizes { cache: cache_bytes, memtable: MEMTABLE_BYTES };
+        let sizes = sizes(cache_bytes);
         // Only an open database reveals its format. Try the current format first, so that a normal
         // start replays the journal once.
         match Self::open_current(dir, sizes) {

@@ -26,6 +26,9 @@ pub struct StateExport {
 }
 
 impl StateExport {
+    /// The value of [`held_bytes`](Self::held_bytes) at which the holder must drop the snapshot.
+    pub const MAX_HELD_BYTES: u64 = 1 << 30;
+
     pub(super) const fn new(block: BlockMeta, view: Arc<DiskView>) -> Self {
         Self { block, view }
     }

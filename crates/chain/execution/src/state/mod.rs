@@ -1,7 +1,7 @@
 //! The state database: flat state on disk, and the hot nodes of the state trie in memory.
 //!
 //! A state is a persistent (copy-on-write) Merkle Patricia trie whose leaves hold the accounts and
-//! their storage tries. Competing proposals and recent blocks are further roots that share all
+//! their storage tries. Competing proposals and unwritten blocks are further roots that share all
 //! unchanged nodes. The database (fjall, an LSM tree) stores no trie nodes. It has flat keyspaces,
 //! which the code calls tables: the accounts and slots of the newest durable block, the values that
 //! each block replaced (for historical reads and rewinds), code, receipts and block metadata.
@@ -39,6 +39,8 @@ mod historic_trie;
 mod import;
 mod leaves;
 mod load;
+#[cfg(test)]
+mod memory_tests;
 mod migrate;
 mod nibbles;
 mod node;

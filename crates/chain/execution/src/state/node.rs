@@ -208,6 +208,17 @@ impl<V> Node<V> {
 }
 
 impl<V: Leaf> Node<V> {
+    /// Counts the nodes in memory at and below the node.
+    pub(super) fn nodes(&self) -> usize {
+        let below = match &self.kind {
+            Kind::Leaf { value, .. } => value.nodes(),
+            Kind::Extension { child, .. } => child.nodes(),
+            Kind::Branch { children, .. } => children.iter().flatten().map(|it| it.nodes()).sum(),
+            Kind::Stored { read, .. } => read.get().map_or(0, |node| node.nodes()),
+        };
+        1 + below
+    }
+
     /// Returns the node for a change or a move to another depth. Copies the node if it is shared,
     /// and clears its cached reference.
     pub(super) fn edit(link: &mut Link<V>) -> &mut Kind<V> {

@@ -5,7 +5,11 @@ use std::collections::BTreeMap;
 use alloy_primitives::{B256, Bytes};
 use ande_util::parallel::Pieces;
 
-use super::{BlockMeta, delta::AccountDelta, world::World};
+use super::{BlockMeta, delta::AccountDelta, eviction::NODE_BYTES, world::World};
+
+/// Approximate memory of a changed key: its delta, and the copied nodes on its path that no other
+/// key of a large block shares.
+const KEY_BYTES: usize = 6 * NODE_BYTES;
 
 /// The state after a proposed block. [`StateStore::apply`](super::StateStore::apply) makes it the
 /// head; dropping it discards the block.
@@ -16,6 +20,8 @@ pub struct Prepared {
     pub(super) root: B256,
     pub(super) deltas: Pieces<AccountDelta>,
     pub(super) codes: BTreeMap<B256, Bytes>,
+    /// The number of trie nodes that the block loaded from disk.
+    pub(super) loaded_nodes: usize,
 }
 
 impl Prepared {
@@ -29,5 +35,15 @@ impl Prepared {
     #[must_use]
     pub const fn base(&self) -> BlockMeta {
         self.base
+    }
+
+    /// Returns the memory that the state holds in addition to its base.
+    pub(crate) fn bytes(&self) -> usize {
+        let codes: usize = self.codes.values().map(|code| code.len()).sum();
+        self.changed_keys() * KEY_BYTES + self.loaded_nodes * NODE_BYTES + codes
+    }
+
+    pub(super) fn changed_keys(&self) -> usize {
+        self.deltas.iter().map(|delta| 1 + delta.slots.len()).sum()
     }
 }

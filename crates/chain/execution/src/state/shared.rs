@@ -10,12 +10,11 @@ use alloy_primitives::{B256, Bytes, KECCAK256_EMPTY, keccak256};
 use parking_lot::RwLock;
 
 use super::{
-    BlockMeta, Damage, StateError,
+    BlockMeta, Damage, StateError, StateOptions,
     build::build,
     codec::Table,
     codes::Codes,
     disk::{Disk, GENESIS, HEAD, OLDEST, OLDEST_RECEIPTS, missing},
-    eviction::Eviction,
     world::World,
     writer::{Queue, Written},
 };
@@ -42,9 +41,22 @@ pub(super) struct Chain {
 pub(super) struct Recent {
     pub(super) meta: BlockMeta,
     pub(super) world: World,
-    /// The number of keys that the block changed; `None` once their nodes have been evicted.
-    pub(super) changed: Option<usize>,
+    /// Whether `world` may have trie nodes in memory.
+    pub(super) has_nodes: bool,
     pub(super) written: Written,
+}
+
+impl Recent {
+    /// Returns the state without any nodes in memory, or `None` if the block is not written yet.
+    pub(super) fn on_disk(&self) -> Option<World> {
+        let view = Arc::clone(self.written.get()?);
+        Some(World::stored(self.world.accounts().subtrie(), view.into()))
+    }
+
+    /// Returns the memory that the snapshot of the state holds.
+    fn held_bytes(&self) -> u64 {
+        self.written.get().map_or(0, |view| view.held_bytes())
+    }
 }
 
 impl Chain {
@@ -90,29 +102,32 @@ impl Chain {
             let (number, expected) = (head.number, head.state_root);
             return Err(Damage::Root { number, expected, found }.into());
         }
-        let recent = Recent { meta: head, world, changed: None, written: Arc::new(view.into()) };
+        let recent = Recent { meta: head, world, has_nodes: true, written: Arc::new(view.into()) };
         Ok(Self { genesis: Some(genesis), recent: VecDeque::from([recent]) })
     }
 
-    /// Replaces the oldest persisted states by views of the database, if all states together hold
-    /// more than `limit` nodes. Returns the replaced states for the caller to free.
-    pub(super) fn evict(&mut self, durable: u64, limit: usize) -> Vec<World> {
-        let (mut nodes, mut evicted) = (0, Vec::new());
-        for recent in self.recent.iter_mut().rev() {
-            nodes += Eviction::nodes_of(recent.changed.unwrap_or_default());
-            // Keep the newest durable state: eviction compares the head with it.
-            if nodes > limit
-                && recent.meta.number < durable
-                && recent.changed.is_some()
-                && let Some(view) = recent.written.get()
-            {
-                let stored =
-                    World::stored(recent.world.accounts().subtrie(), Arc::clone(view).into());
-                evicted.push(std::mem::replace(&mut recent.world, stored));
-                recent.changed = None;
+    /// Releases the memory of the states before block `durable`: all of their trie nodes, and the
+    /// snapshots that exceed the limits. Returns the removed tries for the caller to free.
+    ///
+    /// Only memory has the states after block `durable`, and eviction compares the head with the
+    /// state of that block.
+    pub(super) fn trim(&mut self, durable: u64, options: &StateOptions) -> Vec<World> {
+        let mut retired = Vec::new();
+        while let Some(oldest) = self.recent.front()
+            && oldest.meta.number < durable
+            && (self.recent.len() > options.recent
+                || oldest.held_bytes() > options.recent_bytes as u64)
+        {
+            retired.extend(self.recent.pop_front().map(|oldest| oldest.world));
+        }
+        let newest_first = self.recent.iter_mut().rev().take_while(|recent| recent.has_nodes);
+        for recent in newest_first.filter(|recent| recent.meta.number < durable) {
+            if let Some(on_disk) = recent.on_disk() {
+                retired.push(std::mem::replace(&mut recent.world, on_disk));
+                recent.has_nodes = false;
             }
         }
-        evicted
+        retired
     }
 
     pub(super) fn recent(&self, number: u64) -> Option<&Recent> {

@@ -33,7 +33,8 @@ use super::{
 /// Maximum number of keys that may have changed since a block whose trie is rebuilt for a proof.
 /// Each costs a read of the database.
 const MAX_ROLLED_BACK_KEYS: usize = 50_000;
-/// The same for the blocks from the last finalized one on, which other chains need proofs of.
+/// The same for the blocks from the last finalized one on, which other chains need proofs of, and
+/// for recent blocks whose snapshots were dropped early.
 const MAX_KEYS_SINCE_FINALIZED: usize = 2_000_000;
 
 /// The state of the chain. All of it is on disk, a few blocks behind the head, and recently changed
@@ -76,7 +77,7 @@ impl StateStore {
             disk,
             codes: Codes::default(),
             kept_from: AtomicU64::new(u64::MAX),
-            queue: Queue::new(options.queue, durable),
+            queue: Queue::new(options.queue, options.pending_bytes, durable),
             chain: RwLock::new(chain),
         });
         let (served, kept) = (Arc::clone(&shared), options.clone());
@@ -135,6 +136,7 @@ impl StateStore {
             codes: state.codes,
             receipts: Bytes::new(),
             written: Written::default(),
+            bytes: 0,
             _retired: Vec::new(),
         };
         let mut batch = shared.disk.batch();
@@ -149,8 +151,8 @@ impl StateStore {
         let mut chain = shared.chain.write();
         shared.queue.start_at(genesis.number);
         chain.genesis = Some(genesis);
-        let (changed, written) = (Some(job.deltas.count()), Arc::new(view.into()));
-        chain.recent.push_back(Recent { meta: genesis, world, changed, written });
+        let written = Arc::new(view.into());
+        chain.recent.push_back(Recent { meta: genesis, world, has_nodes: true, written });
         Ok(())
     }
 
@@ -158,6 +160,11 @@ impl StateStore {
     #[must_use]
     pub fn genesis(&self) -> Option<BlockMeta> {
         self.inner.shared.chain.read().genesis
+    }
+
+    /// Returns the limits with which the store was opened.
+    pub(crate) fn options(&self) -> &StateOptions {
+        &self.inner.options
     }
 
     /// The newest applied block.
@@ -180,10 +187,12 @@ impl StateStore {
     /// known.
     pub fn prepare(&self, changes: BlockChanges) -> Result<Prepared, StateError> {
         let Recent { meta: base, mut world, .. } = self.newest()?;
+        let loaded_before = world.tables().loaded_nodes();
         let deltas = world.change(&changes)?;
+        let loaded_nodes = world.tables().loaded_nodes() - loaded_before;
         self.check_codes(&deltas, &changes)?;
         let root = world.root();
-        Ok(Prepared { base, world, root, deltas, codes: changes.codes })
+        Ok(Prepared { base, world, root, deltas, codes: changes.codes, loaded_nodes })
     }
 
     /// Makes a prepared state the head. The head moves at once, the disk follows; when too many
@@ -203,7 +212,8 @@ impl StateStore {
         let mut eviction = self.inner.eviction.lock();
         let shared = &self.inner.shared;
         let Recent { meta: head, world: before, .. } = self.newest()?;
-        let Prepared { base, mut world, root, deltas, codes } = prepared;
+        let (changed, bytes) = (prepared.changed_keys(), prepared.bytes() + receipts.len());
+        let Prepared { base, mut world, root, deltas, codes, .. } = prepared;
         if base != head {
             return Err(StateError::NotOnHead {
                 base: base.number,
@@ -221,7 +231,6 @@ impl StateStore {
         }
         shared.queue.wait_for_capacity()?;
         let after = world.clone();
-        let changed = deltas.iter().map(|delta| 1 + delta.slots.len()).sum();
         let durable = shared.queue.durable();
         let on_disk = shared.chain.read().recent(durable).map(|recent| recent.world.clone());
         if let Some(on_disk) = on_disk {
@@ -231,18 +240,12 @@ impl StateStore {
         // disk are unchanged in that snapshot.
         world.refer_to(Arc::new(shared.disk.view()).into());
         let written = Written::default();
-        let recent = Recent { meta, world, changed: Some(changed), written: written.clone() };
+        let recent = Recent { meta, world, has_nodes: true, written: written.clone() };
         let mut chain = shared.chain.write();
         chain.recent.push_back(recent);
-        let mut retired = chain.evict(durable, eviction.limit());
-        // Keep every state that is not durable yet, because only memory has it. Also keep the
-        // newest durable state, against which the next block evicts.
-        while chain.recent.len() > self.inner.options.recent.max(1)
-            && chain.recent.front().is_some_and(|oldest| oldest.meta.number < durable)
-        {
-            retired.extend(chain.recent.pop_front().map(|oldest| oldest.world));
-        }
-        let job = Job { meta, before, after, deltas, codes, receipts, written, _retired: retired };
+        let retired = chain.trim(durable, &self.inner.options);
+        let job =
+            Job { meta, before, after, deltas, codes, receipts, written, bytes, _retired: retired };
         shared.queue.put(job);
         Ok(())
     }
@@ -327,8 +330,12 @@ impl StateStore {
         if number > head {
             return Err(StateError::Unknown { number, head });
         }
-        let recent = shared.chain.read().recent(number).map(|recent| recent.world.clone());
-        let is_kept = number >= shared.kept_from.load(Ordering::Relaxed);
+        // Only the head may keep the nodes that a witness loads, because eviction counts no others.
+        let recent = shared.chain.read().recent(number).map(|recent| {
+            recent.on_disk().filter(|_| number < head).unwrap_or_else(|| recent.world.clone())
+        });
+        let is_kept = number >= shared.kept_from.load(Ordering::Relaxed)
+            || head - number < self.inner.options.recent as u64;
         let limit = if is_kept { MAX_KEYS_SINCE_FINALIZED } else { MAX_ROLLED_BACK_KEYS };
         recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit), Ok)
     }
@@ -421,7 +428,7 @@ impl StateStore {
         self.inner.shared.disk.close()
     }
 
-    fn newest(&self) -> Result<Recent, StateError> {
+    pub(super) fn newest(&self) -> Result<Recent, StateError> {
         self.inner.shared.chain.read().recent.back().cloned().ok_or(StateError::NoGenesis)
     }
 

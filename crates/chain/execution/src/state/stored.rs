@@ -1,6 +1,12 @@
 //! Loads the subtries of the account trie and of storage tries from the database.
 
-use std::{ops::RangeInclusive, sync::Arc};
+use std::{
+    ops::RangeInclusive,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
 
 use alloy_primitives::B256;
 
@@ -15,19 +21,28 @@ use super::{
     trie::Trie,
 };
 
-/// The database snapshot behind a state; `None` while the whole state is in memory.
+/// The database snapshot behind a state.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Stored(Option<Arc<DiskView>>);
+pub(super) struct Stored {
+    /// `None` while the whole state is in memory.
+    view: Option<Arc<DiskView>>,
+    loaded_nodes: Arc<AtomicUsize>,
+}
 
 impl From<Arc<DiskView>> for Stored {
     fn from(view: Arc<DiskView>) -> Self {
-        Self(Some(view))
+        Self { view: Some(view), ..Self::default() }
     }
 }
 
 impl Stored {
     pub(super) fn view(&self) -> Result<&DiskView, StateError> {
-        self.0.as_deref().ok_or(StateError::NoGenesis)
+        self.view.as_deref().ok_or(StateError::NoGenesis)
+    }
+
+    /// Returns the number of nodes that the state and its clones have loaded and kept.
+    pub(super) fn loaded_nodes(&self) -> usize {
+        self.loaded_nodes.load(Ordering::Relaxed)
     }
 
     pub(super) const fn slots<'a>(&'a self, account: &'a B256) -> StoredSlots<'a> {
@@ -47,6 +62,10 @@ impl Source<AccountLeaf> for Stored {
 
     fn damage(&self, prefix: Prefix) -> StateError {
         damage(Table::AccountParts, &[], prefix)
+    }
+
+    fn count_loaded(&self, nodes: usize) {
+        self.loaded_nodes.fetch_add(nodes, Ordering::Relaxed);
     }
 }
 
@@ -78,6 +97,10 @@ impl Source<Slot> for StoredSlots<'_> {
 
     fn damage(&self, prefix: Prefix) -> StateError {
         damage(Table::StorageParts, self.account.as_slice(), prefix)
+    }
+
+    fn count_loaded(&self, nodes: usize) {
+        self.stored.count_loaded(nodes);
     }
 }
 

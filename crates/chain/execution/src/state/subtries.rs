@@ -47,6 +47,9 @@ pub(super) trait Source<V> {
 
     /// Returns the error for a subtrie whose stored contents do not match its hash.
     fn damage(&self, prefix: Prefix) -> StateError;
+
+    /// Records that a trie keeps this many nodes in memory, which it has just loaded.
+    fn count_loaded(&self, _nodes: usize) {}
 }
 
 /// Builds the node at `prefix` from its child subtries, which must be siblings below `prefix`.

@@ -255,6 +255,7 @@ fn opened<'a, V: Leaf>(
                 return Ok(node);
             }
             let node = fetched(link, source, prefix)?;
+            source.count_loaded(node.nodes());
             Ok(read.get_or_init(|| node))
         }
         _ => Ok(link),

@@ -15,22 +15,20 @@ use super::{
 impl<V: Leaf> Trie<V> {
     /// Counts the nodes in memory.
     pub(super) fn nodes(&self) -> usize {
-        self.root.as_ref().map_or(0, |root| nodes(root))
+        self.root.as_ref().map_or(0, |root| root.nodes())
     }
 
     /// Counts the in-memory nodes of the keys whose first byte is `shard`.
     pub(super) fn shard_nodes(&self, shard: u8) -> usize {
-        let (mut node, mut depth) = match self.root.as_deref().map(|root| root.in_memory()) {
-            Some(Some(root)) => (root, 0),
-            _ => return 0,
-        };
+        let Some(mut node) = self.root.as_deref() else { return 0 };
+        let mut depth = 0;
         while let (Some(index), Kind::Branch { children, .. }) = (step(shard, depth), &node.kind) {
             match &children[index] {
                 Some(child) => (node, depth) = (child, depth + 1),
                 None => return 0,
             }
         }
-        if is_first(shard, depth) { nodes(node) } else { 0 }
+        if is_first(shard, depth) { node.nodes() } else { 0 }
     }
 
     /// Evicts the nodes of a shard that this trie shares with the persisted trie `durable`.
@@ -102,16 +100,6 @@ const fn is_first(shard: u8, depth: usize) -> bool {
         1 => shard & 15 == 0,
         _ => true,
     }
-}
-
-fn nodes<V: Leaf>(node: &Node<V>) -> usize {
-    let below = match &node.kind {
-        Kind::Leaf { value, .. } => value.nodes(),
-        Kind::Extension { child, .. } => nodes(child),
-        Kind::Branch { children, .. } => children.iter().flatten().map(|child| nodes(child)).sum(),
-        Kind::Stored { read, .. } => read.get().map_or(0, |node| nodes(node)),
-    };
-    1 + below
 }
 
 /// Replaces a node by its hash and leaf count. Leaf nodes stay in memory.

@@ -38,6 +38,8 @@ pub(super) struct Job {
     pub(super) codes: BTreeMap<B256, Bytes>,
     pub(super) receipts: Bytes,
     pub(super) written: Written,
+    /// The memory that the block holds until it is written.
+    pub(super) bytes: usize,
     /// Old states that the writer thread frees, so that applying a block does not pay for it.
     pub(super) _retired: Vec<World>,
 }
@@ -46,6 +48,7 @@ pub(super) struct Job {
 #[derive(Debug)]
 pub(super) struct Queue {
     capacity: usize,
+    max_bytes: usize,
     state: Mutex<State>,
     /// Notified whenever [`State`] changes.
     changed: Condvar,
@@ -61,9 +64,14 @@ struct State {
 }
 
 impl Queue {
-    pub(super) fn new(capacity: usize, durable: u64) -> Self {
+    pub(super) fn new(capacity: usize, max_bytes: usize, durable: u64) -> Self {
         let state = State { jobs: VecDeque::new(), durable, failed: None, closed: false };
-        Self { capacity: capacity.max(1), state: Mutex::new(state), changed: Condvar::new() }
+        Self {
+            capacity: capacity.max(1),
+            max_bytes,
+            state: Mutex::new(state),
+            changed: Condvar::new(),
+        }
     }
 
     pub(super) fn durable(&self) -> u64 {
@@ -79,7 +87,8 @@ impl Queue {
     pub(super) fn wait_for_capacity(&self) -> Result<(), StateError> {
         let mut state = self.state.lock();
         self.changed.wait_while(&mut state, |state| {
-            state.failed.is_none() && state.jobs.len() >= self.capacity
+            let bytes: usize = state.jobs.iter().map(|job| job.bytes).sum();
+            state.failed.is_none() && (state.jobs.len() >= self.capacity || bytes > self.max_bytes)
         });
         state.check()
     }
@@ -339,6 +348,7 @@ mod tests {
             codes: BTreeMap::new(),
             receipts: Bytes::new(),
             written: Written::default(),
+            bytes: 100,
             _retired: Vec::new(),
         }
     }
@@ -349,7 +359,7 @@ mod tests {
 
     #[test]
     fn a_failed_write_fails_the_queue_permanently() {
-        let queue = Queue::new(2, 0);
+        let queue = Queue::new(2, usize::MAX, 0);
         thread::scope(|scope| {
             scope.spawn(|| {
                 queue.serve(|jobs| match jobs {
@@ -377,7 +387,7 @@ mod tests {
 
     #[test]
     fn a_writer_that_panics_leaves_nobody_waiting() {
-        let queue = Arc::new(Queue::new(1, 0));
+        let queue = Arc::new(Queue::new(1, usize::MAX, 0));
         let served = Arc::clone(&queue);
         let writer = thread::spawn(move || served.serve(|_| panic!("on purpose")));
         queue.put(job(1));
@@ -387,8 +397,12 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_disk_applies_backpressure() {
-        let queue = Queue::new(3, 0);
+    fn a_slow_disk_applies_backpressure_by_count_and_by_bytes() {
+        assert_at_most_three_wait(&Queue::new(3, usize::MAX, 0));
+        assert_at_most_three_wait(&Queue::new(500, 250, 0));
+    }
+
+    fn assert_at_most_three_wait(queue: &Queue) {
         let written = AtomicU64::new(0);
         thread::scope(|scope| {
             scope.spawn(|| {

@@ -16,7 +16,8 @@ use alloy_primitives::{
 };
 use alloy_sol_types::{SolCall as _, SolValue as _};
 use ande_execution::{
-    CallRequest, ExecutionError, Executor as _, Payload, PayloadStatus, SenderSource,
+    CallRequest, EmbeddedExecutor, EvmConfig, ExecutionError, Executor as _, NoSenders, Payload,
+    PayloadStatus, SenderSource, state::StateOptions,
 };
 use ande_primitives::Transactions;
 
@@ -513,6 +514,22 @@ async fn rivals_are_kept_until_one_is_committed() {
     let built = node.executor.propose(attributes, vec![]).await;
     assert!(matches!(built, Err(ExecutionError::NotOnHead { .. })));
     assert_eq!(node.balance(to), U256::ZERO);
+}
+
+#[tokio::test]
+async fn competing_blocks_are_limited_in_bytes() {
+    let dir = Arc::new(tempfile::tempdir().unwrap());
+    let state = StateOptions { pending_bytes: 1_000, ..StateOptions::default() };
+    let config = EvmConfig { genesis: genesis(), dir: dir.path().to_owned(), state };
+    let node = Node { dir, executor: EmbeddedExecutor::open(config, Arc::new(NoSenders)).unwrap() };
+    let transfer = |value| vec![wallet(1).transfer(0, Address::repeat_byte(1), value)];
+    let mut rivals = Vec::new();
+    for value in 1..=5 {
+        rivals.push(node.build(transfer(value)).await);
+    }
+    let evicted = node.executor.commit(rivals[0].hash()).await;
+    assert!(matches!(evicted, Err(ExecutionError::NotValidated { .. })));
+    node.commit(&rivals[1]).await;
 }
 
 #[tokio::test]
