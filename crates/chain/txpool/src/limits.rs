@@ -4,6 +4,10 @@ use std::time::Duration;
 
 use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
 
+/// Memory of a pooled transaction beyond its bytes, rounded up: its decoded form, its index entries
+/// and the queue of its sender.
+const OVERHEAD_BYTES: usize = 2 << 10;
+
 /// Upper limits, each enforced on every insertion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PoolLimits {
@@ -60,6 +64,12 @@ impl Default for PoolLimits {
 }
 
 impl PoolLimits {
+    /// Returns the maximum memory of the mempool, in bytes.
+    #[must_use]
+    pub const fn memory(&self) -> usize {
+        self.max_bytes.saturating_add(self.max_transactions.saturating_mul(OVERHEAD_BYTES))
+    }
+
     /// Whether so many transactions of so many bytes are too close to the limits for gapped ones.
     pub(crate) const fn refuses_gapped(&self, transactions: usize, bytes: usize) -> bool {
         let percent = self.gapped_until_percent as usize;

@@ -14,7 +14,7 @@ const STREAMS_PER_OWNER: usize = 4;
 /// Heights above the current one whose parts are kept.
 pub(crate) const HEIGHT_WINDOW: u64 = 10;
 /// Maximum total size of open streams. The owner that uses the most is evicted first.
-const TOTAL_BYTES: usize = 96 << 20;
+pub(crate) const TOTAL_BYTES: usize = 96 << 20;
 
 /// Why a part was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -8,7 +8,7 @@ use std::{
 use ande_primitives::Height;
 
 /// Memory limit of a backlog.
-const MAX_BYTES: usize = 64 << 20;
+pub(crate) const MAX_BYTES: usize = 64 << 20;
 /// Minimum size that an entry counts with, which also limits the number of entries.
 const MIN_ENTRY_BYTES: usize = 4 << 10;
 

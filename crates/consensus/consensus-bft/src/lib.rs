@@ -95,3 +95,8 @@ pub use metrics::export_metrics;
 pub use network::Flooder;
 pub use shares::ShareLinks;
 pub use timing::Timing;
+
+/// Maximum memory of the engine's buffers, in bytes: the backlogs of early messages and of early
+/// shares, open block streams, and blocks that wait.
+pub const ENGINE_MEMORY: usize =
+    2 * backlog::MAX_BYTES + assembly::TOTAL_BYTES + service::BUFFERED_BLOCK_BYTES;

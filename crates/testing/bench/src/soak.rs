@@ -1,7 +1,7 @@
 //! Steady load for a long time, and whether memory and disk stay what they are.
 
 use std::{
-    fmt,
+    fmt, fs,
     path::Path,
     sync::Arc,
     time::{Duration, Instant},
@@ -36,6 +36,8 @@ pub(crate) struct Sample {
     pub(crate) blocks: u64,
     /// Resident memory of all nodes, MiB.
     pub(crate) memory_mib: u64,
+    /// Resident memory of the largest node, MiB.
+    pub(crate) largest_mib: u64,
     /// Files of all nodes without journals, MiB.
     pub(crate) data_mib: u64,
     /// Journals of their databases, MiB.
@@ -45,10 +47,12 @@ pub(crate) struct Sample {
 }
 
 /// All looks at the nodes.
-#[derive(Clone, Debug, Default, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct Soak {
     /// In their order.
     pub(crate) samples: Vec<Sample>,
+    /// The sum of one node's memory limits, MiB. `None` if the node does not log it.
+    pub(crate) bound_mib: Option<u64>,
 }
 
 impl Soak {
@@ -61,8 +65,15 @@ impl fmt::Display for Soak {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(
             f,
-            "{:>8} {:>12} {:>8} {:>10} {:>8} {:>12} {:>8}",
-            "seconds", "transactions", "blocks", "memory MiB", "data MiB", "journals MiB", "p99 ms"
+            "{:>8} {:>12} {:>8} {:>10} {:>11} {:>8} {:>12} {:>8}",
+            "seconds",
+            "transactions",
+            "blocks",
+            "memory MiB",
+            "largest MiB",
+            "data MiB",
+            "journals MiB",
+            "p99 ms"
         )?;
         for sample in &self.samples {
             let Sample {
@@ -70,14 +81,19 @@ impl fmt::Display for Soak {
                 transactions,
                 blocks,
                 memory_mib,
+                largest_mib,
                 data_mib,
                 journals_mib,
                 p99_ms,
             } = sample;
             writeln!(
                 f,
-                "{seconds:>8} {transactions:>12} {blocks:>8} {memory_mib:>10} {data_mib:>8} {journals_mib:>12} {p99_ms:>8}"
+                "{seconds:>8} {transactions:>12} {blocks:>8} {memory_mib:>10} {largest_mib:>11} {data_mib:>8} {journals_mib:>12} {p99_ms:>8}"
             )?;
+        }
+        let largest = self.samples.iter().map(|sample| sample.largest_mib).max();
+        if let (Some(largest), Some(bound)) = (largest, self.bound_mib) {
+            writeln!(f, "the largest node took {largest} MiB at most; its bound is {bound} MiB")?;
         }
         let memory = self.growth(|sample| sample.memory_mib);
         let data = self.growth(|sample| sample.data_mib);
@@ -138,7 +154,9 @@ async fn soak(
     let rate = plan.rate.wrap_err("a steady load has a rate")?;
     let count = usize::try_from(u64::from(rate) * ROUND.as_secs())?;
     let start = Instant::now();
-    let (mut soak, mut total) = (Soak::default(), 0);
+    let node = target.cluster()?.nodes().first().wrap_err("no node")?;
+    let bound_mib = logged_bound(&fs::read_to_string(node.dir().join("node.log"))?);
+    let (mut soak, mut total) = (Soak { samples: Vec::new(), bound_mib }, 0);
     while start.elapsed() < time {
         let outcome = match &mut traffic {
             Some(traffic) => traffic.sign(count)?.send_checked(target, plan).await?,
@@ -149,11 +167,14 @@ async fn soak(
         };
         total += outcome.included;
         let disk = target.disk()?;
+        let memory = plan.pids.iter().map(|pid| Ok(Usage::read(*pid)?.memory >> 20));
+        let memory = memory.collect::<Result<Vec<_>>>()?;
         let sample = Sample {
             seconds: start.elapsed().as_secs(),
             transactions: total,
             blocks: target.rpc()?.height().await?,
-            memory_mib: Usage::of_all(&plan.pids)?.memory >> 20,
+            memory_mib: memory.iter().sum(),
+            largest_mib: memory.into_iter().max().unwrap_or_default(),
             data_mib: disk.data >> 20,
             journals_mib: disk.journals >> 20,
             p99_ms: outcome.latency(0.99).as_millis(),
@@ -169,6 +190,11 @@ async fn soak(
     Ok(soak)
 }
 
+/// Finds the memory bound that a node logs when it starts.
+fn logged_bound(log: &str) -> Option<u64> {
+    log.split_whitespace().find_map(|field| field.strip_prefix("memory_bound_mib=")?.parse().ok())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -179,11 +205,19 @@ mod tests {
             transactions: 0,
             blocks: 0,
             memory_mib: *memory_mib,
+            largest_mib: *memory_mib / 2,
             data_mib: 7,
             journals_mib: 64,
             p99_ms: 0,
         };
-        Soak { samples: memory.iter().map(sample).collect() }
+        let bound_mib = logged_bound("INFO starting name=\"a\" memory_bound_mib=3000\nINFO ready");
+        Soak { samples: memory.iter().map(sample).collect(), bound_mib }
+    }
+
+    #[test]
+    fn the_largest_node_stands_beside_its_bound() {
+        let said = soak(&[10, 300, 100]).to_string();
+        assert!(said.contains("took 150 MiB at most; its bound is 3000 MiB"), "{said}");
     }
 
     #[test]

@@ -10,6 +10,7 @@ mod index;
 mod keys;
 mod l1;
 mod listeners;
+mod memory;
 mod observe;
 mod peer_service;
 mod servers;
@@ -96,6 +97,7 @@ pub(crate) async fn run(
         name = config.name,
         validator = keys.signer().map_or("none, following".into(), |signer| signer.to_string()),
         node = %keys.node.id(),
+        memory_bound_mib = memory::bound(&config) >> 20,
         "starting"
     );
     let listeners = Listeners::bind(&config, sockets)?;

@@ -52,6 +52,10 @@ struct Pushed {
 }
 
 impl Gossip {
+    /// Maximum size of the transactions in the ordinary and the express queue of a peer, in bytes.
+    /// The queues of all peers share the bytes of a transaction.
+    pub const MEMORY: usize = 2 * gossip_queue::QUEUE_BYTES;
+
     /// Starts the workers, which follow the peer list until `shutdown`.
     #[must_use]
     pub fn spawn(

@@ -10,7 +10,7 @@ use tokio::sync::mpsc;
 
 /// Transactions that may wait, and their bytes: as many as a pool has unless it is told otherwise.
 pub(super) const QUEUE: usize = 20_000;
-const QUEUE_BYTES: usize = 64 << 20;
+pub(super) const QUEUE_BYTES: usize = 64 << 20;
 /// Most transactions in one request.
 pub(super) const BATCH: usize = 512;
 /// Bytes after which a request is sent.

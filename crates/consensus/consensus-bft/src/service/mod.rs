@@ -34,3 +34,6 @@ mod streamed;
 mod sync;
 
 pub(crate) use definition::{Service, Setup};
+
+/// Maximum memory of the blocks that wait for their height or their round.
+pub(crate) const BUFFERED_BLOCK_BYTES: usize = state::EARLY_BYTES + streamed::WAITING_BYTES;

@@ -61,7 +61,7 @@ pub(super) enum Report {
 /// Maximum number of buffered blocks per streamer and future height.
 const EARLY_PER_STREAMER: usize = 2;
 /// Maximum total size of buffered blocks. The highest height is evicted first.
-const EARLY_BYTES: usize = 64 << 20;
+pub(super) const EARLY_BYTES: usize = 64 << 20;
 
 /// Buffer for blocks of future heights.
 #[derive(Debug, Default)]

@@ -17,7 +17,7 @@ pub(super) const ROUND_WINDOW: u32 = 10;
 /// Memory overhead of a decoded transaction, in addition to its bytes.
 const TRANSACTION_BYTES: usize = 64;
 /// Memory limit for waiting blocks that were streamed by validators other than their proposer.
-const WAITING_BYTES: usize = 64 << 20;
+pub(super) const WAITING_BYTES: usize = 64 << 20;
 
 /// A block from a stream.
 #[derive(Clone, Debug)]
