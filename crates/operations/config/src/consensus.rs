@@ -15,12 +15,16 @@ use super::{
 /// other, and a late node is not penalized.
 const NEAR_TIMEOUTS_MS: (u64, u64) = (1_000, 200);
 
+/// The shortest propose timeout in which one validator builds a block with the slowest transaction,
+/// and the others then execute it. In mode `contract` a lost round costs its proposer rewards.
+pub const MIN_PROPOSE_TIMEOUT: Duration = Duration::from_secs(3);
+
 /// `[consensus]`
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RawConsensus {
     /// Time that validators wait for a proposal in round 0, in milliseconds. The default is twice
-    /// the block time, and at least 500. Outside mode `contract` the default is 1000, unless the
+    /// the block time, and at least 3000. Outside mode `contract` the default is 1000, unless the
     /// node has an execution client; mode `single` uses twice the block time if that is longer.
     /// Validators do not wait this long for a proposer that went offline before its block was due.
     /// A proposer stops adding transactions after a fifth of this time, or after the block time if
@@ -57,7 +61,8 @@ pub(super) fn default_timeouts_ms(
     let block_time_ms = whole_millis(block_time);
     let two_blocks_ms = block_time_ms.saturating_mul(2);
     if mode == Mode::Contract || has_client {
-        (two_blocks_ms.max(500), (block_time_ms / 2).clamp(100, 1_000))
+        let propose_ms = two_blocks_ms.max(whole_millis(MIN_PROPOSE_TIMEOUT));
+        (propose_ms, (block_time_ms / 2).clamp(100, 1_000))
     } else if mode == Mode::Single {
         // No other node waits for the proposal, so the timeout only limits block building.
         (two_blocks_ms.max(NEAR_TIMEOUTS_MS.0), NEAR_TIMEOUTS_MS.1)
@@ -102,14 +107,14 @@ mod tests {
     use crate::checker::checked;
 
     #[test]
-    fn the_default_propose_timeout_leaves_a_single_sequencer_its_whole_block_time() {
+    fn the_default_propose_timeout_suits_slow_transactions_and_a_single_sequencer() {
         let propose_ms = |mode, block_ms| {
             let (raw, block_time) = (RawConsensus::default(), Duration::from_millis(block_ms));
             let timeouts = checked(None, |it| it.consensus(&raw, block_time, mode, false));
             timeouts.unwrap().propose.as_millis()
         };
         let modes = [Mode::Contract, Mode::Single, Mode::Raft];
-        assert_eq!(modes.map(|mode| propose_ms(mode, 200)), [500, 1_000, 1_000]);
+        assert_eq!(modes.map(|mode| propose_ms(mode, 200)), [3_000, 1_000, 1_000]);
         assert_eq!(modes.map(|mode| propose_ms(mode, 2_000)), [4_000, 4_000, 1_000]);
     }
 }

@@ -85,7 +85,7 @@ pub use batcher::RawData;
 pub use chain::ChainConfig;
 pub use checker::{ConfigProblems, has_wrong_checksum};
 pub use cluster::{ClusterConfig, ClusterMember, Fallback, RawCluster};
-pub use consensus::ConsensusTimeouts;
+pub use consensus::{ConsensusTimeouts, MIN_PROPOSE_TIMEOUT};
 pub use data_layer::CelestiaConfig;
 pub use evm::ExecutorConfig;
 pub use execution_client::ClientConfig;

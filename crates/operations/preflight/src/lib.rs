@@ -27,4 +27,4 @@ pub use libraries::check_libraries;
 pub use parameters::{check_parameter_change, lacks_for_parameters};
 pub use posting_key::check_posting_key;
 pub use remarks::{lacks_beacon, remarks};
-pub use risks::{FORCED_PACE, MIN_PROPOSE_TIMEOUT, REACHABLE_GAS_LIMIT, genesis_risk};
+pub use risks::{FORCED_PACE, REACHABLE_GAS_LIMIT, genesis_risk};

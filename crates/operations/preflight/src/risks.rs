@@ -3,7 +3,7 @@
 
 use std::{net::SocketAddr, time::Duration};
 
-use ande_config::{Genesis, NodeConfig};
+use ande_config::{Genesis, MIN_PROPOSE_TIMEOUT, NodeConfig};
 use ande_contracts::AndeConsensus;
 use ande_execution::EvmGenesis;
 use ande_l1::{L1Client, L1Error};
@@ -17,8 +17,6 @@ pub(crate) const UNCAPPED_GAS_LIMIT: u64 = 60_000_000;
 /// Time between the deadlines of forced transactions that were queued together: `ENTRY_PACE` of the
 /// contract.
 pub const FORCED_PACE: Duration = Duration::from_secs(5);
-/// Shortest propose timeout in which a slow forced transaction gets its block without lost rounds.
-pub const MIN_PROPOSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Whether the node is a validator that others can reach. A follower proposes nothing, and a
 /// validator that advertises a loopback address is part of a local network.

@@ -72,8 +72,13 @@ fn each_risk_names_its_remedy() {
         (BILLION, false, |raw| raw.p2p.advertise = None, &[]),
         (30_000_000, true, |raw| raw.chain.block_time_ms = 5_000, &[]),
         (30_000_000, true, |raw| raw.chain.block_time_ms = 5_001, &["block_time_ms"]),
-        (30_000_000, true, |raw| raw.chain.block_time_ms = 1_500, &[]),
-        (30_000_000, true, |raw| raw.chain.block_time_ms = 1_499, &["propose_timeout_ms"]),
+        (30_000_000, true, |raw| raw.chain.block_time_ms = 200, &[]),
+        (
+            30_000_000,
+            true,
+            |raw| raw.consensus.propose_timeout_ms = Some(2_999),
+            &["propose_timeout_ms"],
+        ),
     ];
     for (gas_limit, has_osaka, change, remedies) in cases {
         let (config, _dir) = config(gas_limit, has_osaka, change);

@@ -22,7 +22,7 @@ use ande_haproxy::{
     TESTNET_WS, testnet_follower,
 };
 use ande_monitoring::{follower_target, targets_file};
-use ande_preflight::{FORCED_PACE, MIN_PROPOSE_TIMEOUT};
+use ande_preflight::FORCED_PACE;
 use ande_signing::keys::{ADMIN_TOKEN_FILE, ATTESTER_KEY_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
 use eyre::{Context as _, Result, ensure};
 
@@ -153,8 +153,6 @@ fn write_configuration(dir: &Path, testnet: &Testnet, follower: bool) -> Result<
     let block_time = Duration::from_millis(testnet.block_time_ms);
     let settings = NodeSettings {
         heartbeat: Duration::from_secs(10).max(block_time),
-        // The node's default is twice the block time.
-        propose_timeout: (2 * block_time < MIN_PROPOSE_TIMEOUT).then_some(MIN_PROPOSE_TIMEOUT),
         drain: Duration::from_secs(3),
         portal_dir: write_portal(dir, testnet)?,
         ..NodeSettings::local()

@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use ande_config::{Mode, NetworkFile};
+use ande_config::{MIN_PROPOSE_TIMEOUT, Mode, NetworkFile};
 use ande_net::http_client::is_loopback;
-use ande_preflight::MIN_PROPOSE_TIMEOUT;
 use ande_signing::keys::ATTESTER_KEY_FILE;
 use eyre::{ContextCompat as _, Result};
 use toml_edit::InlineTable;
@@ -102,7 +101,7 @@ fn set_validator(toml: &mut NodeToml, validator: &Validator, block_time: Duratio
     toml.set("p2p.listen", listener(host, port));
     toml.set("p2p.advertise", &advertise);
     listen_at(toml, &validator.endpoint);
-    // The default, twice the block time, is too short for a public network with fast blocks.
+    // Outside mode `contract`, the default is too short for a public network.
     if block_time.saturating_mul(2) < MIN_PROPOSE_TIMEOUT {
         toml.set_number("consensus.propose_timeout_ms", MIN_PROPOSE_TIMEOUT.as_millis());
     }
