@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alloy_primitives::{Address, B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes, map::B256Set};
 use ande_primitives::{ForcedOutcome, Transactions, fees::Report};
 use async_trait::async_trait;
 
@@ -67,6 +67,24 @@ pub struct BlockTerms {
     pub gas: u64,
     /// The lowest effective tip of a mempool transaction, or `None` while fees are off.
     pub floor: Option<u128>,
+}
+
+/// The time for which a proposer starts mempool transactions. Nothing interrupts a running one.
+#[derive(Clone, Debug, Default)]
+pub struct TimeLimit {
+    /// The time in which any transaction may start.
+    pub time: Duration,
+    /// The further time in which the `reserved` transactions may start. It begins when `time` is up
+    /// and the running transaction has ended, so no slow transaction can use it up.
+    pub reserve: Duration,
+    /// The hashes of the transactions that may use the reserve.
+    pub reserved: B256Set,
+}
+
+impl From<Duration> for TimeLimit {
+    fn from(time: Duration) -> Self {
+        Self { time, ..Self::default() }
+    }
 }
 
 /// An executor's verdict on a payload.
@@ -150,8 +168,8 @@ pub trait Executor: Send + Sync + 'static {
     /// above a limit, and with the EVM what follows a refused one of the same sender. The forced
     /// entries must fit into a block. The result is kept as if it had been validated.
     ///
-    /// The EVM leaves out the rest of `transactions` when one of them is in and executing has taken
-    /// `time`: gas says too little of that. With fees on, it also leaves out those below the floor,
+    /// Once one of `transactions` is in the block, the EVM starts only those that `limit` allows,
+    /// because gas is a poor bound on time. With fees on, it also leaves out those below the floor,
     /// and ends the block with a closing call, which brings `report` if that is the next one.
     ///
     /// # Errors
@@ -159,7 +177,7 @@ pub trait Executor: Send + Sync + 'static {
     /// otherwise the executor or its index did not answer.
     async fn propose_within(
         &self,
-        time: Duration,
+        limit: TimeLimit,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
@@ -176,7 +194,8 @@ pub trait Executor: Send + Sync + 'static {
         forced: Vec<ForcedInput>,
         transactions: Vec<Bytes>,
     ) -> Result<Payload, ExecutionError> {
-        self.propose_within(Duration::MAX, attributes, forced, transactions.into(), None).await
+        let limit = Duration::MAX.into();
+        self.propose_within(limit, attributes, forced, transactions.into(), None).await
     }
 
     /// As [`propose_forced`](Self::propose_forced) without forced entries.

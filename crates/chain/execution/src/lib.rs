@@ -72,7 +72,7 @@ pub use evm::{
 };
 pub use executor::{
     Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,
-    PayloadStatus, Recovery,
+    PayloadStatus, Recovery, TimeLimit,
 };
 pub use none::{DEFAULT_GAS_LIMIT, NoneExecutor, NoneGenesis};
 use payload::forced_included;

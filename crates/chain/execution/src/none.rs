@@ -275,7 +275,7 @@ impl Executor for NoneExecutor {
 
     async fn propose_within(
         &self,
-        _time: std::time::Duration,
+        _limit: crate::TimeLimit,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,

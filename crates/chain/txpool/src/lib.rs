@@ -18,6 +18,7 @@
 //!    predecessors. Otherwise it is queued.
 //! 4. [`Pool::best`] selects executable transactions for a block by effective tip. Senders with
 //!    equal tips take turns, so one sender's backlog cannot starve the others.
+//!    [`Pool::longest_waiting`] selects by waiting time, for blocks that slow transactions fill.
 //! 5. [`Pool::commit`] removes the transactions that a block included or invalidated, and
 //!    [`Pool::expire`] removes those that have been unincludable for too long.
 //!
@@ -55,6 +56,7 @@ mod removal;
 mod selection;
 mod transaction;
 mod unrecovered;
+mod waiting;
 
 pub use account::{Account, AccountError, AccountSource, NextBlock, UnknownAccounts};
 pub use error::PoolError;

@@ -16,6 +16,24 @@ pub struct BlockRoom {
     pub gas: u64,
 }
 
+impl BlockRoom {
+    /// Returns half of every limit.
+    #[must_use]
+    pub const fn half(self) -> Self {
+        Self { transactions: self.transactions / 2, bytes: self.bytes / 2, gas: self.gas / 2 }
+    }
+
+    /// Returns the block space that a transaction leaves, or `None` if the transaction does not fit.
+    #[must_use]
+    pub fn after(self, transaction: &PooledTransaction) -> Option<Self> {
+        Some(Self {
+            transactions: self.transactions.checked_sub(1)?,
+            bytes: self.bytes.checked_sub(transaction.size())?,
+            gas: self.gas.checked_sub(transaction.intrinsic_gas())?,
+        })
+    }
+}
+
 impl Pool {
     /// The transactions for a block: of each sender in nonce order, between senders by falling
     /// tip. A sender whose next transaction does not fit waits for the next block, the others go on.
@@ -36,11 +54,7 @@ impl Pool {
         mut room: BlockRoom,
         mut takes: impl FnMut(&PooledTransaction) -> bool,
     ) -> Vec<Arc<PooledTransaction>> {
-        let half = BlockRoom {
-            transactions: room.transactions / 2,
-            bytes: room.bytes / 2,
-            gas: room.gas / 2,
-        };
+        let half = room.half();
         let heads = self.by_sender.values().filter_map(|queue| {
             let head = Head::next(queue.run(), 0, queue.served(), self.base_fee())?;
             let newcomer = head.entry.arrival > queue.served();
@@ -59,12 +73,10 @@ impl Pool {
                 heads.push(Head { newcomer: false, ..head });
                 continue;
             }
-            let (bytes, gas) = (head.entry.tx.size(), head.entry.tx.intrinsic_gas());
-            if bytes > room.bytes || gas > room.gas || !takes(&head.entry.tx) {
+            let Some(rest) = room.after(&head.entry.tx).filter(|_| takes(&head.entry.tx)) else {
                 continue;
-            }
-            room.transactions -= 1;
-            (room.bytes, room.gas) = (room.bytes - bytes, room.gas - gas);
+            };
+            room = rest;
             best.push(Arc::clone(&head.entry.tx));
             heads.extend(Head::next(head.rest, head.turn + 1, 0, self.base_fee()));
         }

@@ -127,7 +127,7 @@ impl Executor for ExecutionClientExecutor {
     /// Fails as well when the client does not take the block: it would not be voted for here.
     async fn propose_within(
         &self,
-        time: Duration,
+        limit: crate::TimeLimit,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
@@ -136,7 +136,7 @@ impl Executor for ExecutionClientExecutor {
         let inner = &self.inner;
         check_second(&inner.embedded.head().await, &attributes)?;
         let payload =
-            inner.embedded.propose_within(time, attributes, forced, transactions, report).await?;
+            inner.embedded.propose_within(limit, attributes, forced, transactions, report).await?;
         let header = payload.decode_header()?;
         inner.validate_with_client(&header, &payload).await.map_err(unavailable)?;
         Ok(payload)

@@ -43,6 +43,17 @@ pub(crate) enum Unfit {
     Refuse,
 }
 
+/// The caller's decision before a transaction runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Step {
+    /// Execute the transaction.
+    Run,
+    /// Leave out the transaction and the later ones of its sender.
+    Skip,
+    /// Execute no further transaction.
+    Stop,
+}
+
 /// Why a block did not run.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RunError {
@@ -109,14 +120,15 @@ pub(crate) fn next_header(
 /// are forced: one that cannot be executed is left out on every node, whatever `unfit` says of the
 /// others.
 ///
-/// Once one of the others is in, `goes_on` is asked before each further one, with the [`log_bytes`] so far. If it says no,
-/// the rest is unfit. For somebody else's block it is asked before too, with 0.
+/// Once one of the others is in the block, `step` decides on each further one, given its hash and
+/// the [`log_bytes`] so far. In somebody else's block `step` also decides on the earlier ones, with
+/// 0 bytes, and anything but [`Step::Run`] ends in [`RunError::Stopped`].
 pub(crate) fn run(
     Environment { database, spec, header, fees }: Environment<'_>,
     candidates: &[&RecoveredTx],
     forced: usize,
     unfit: Unfit,
-    goes_on: &dyn Fn(usize) -> bool,
+    step: &mut dyn FnMut(&B256, usize) -> Step,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state =
@@ -137,11 +149,17 @@ pub(crate) fn run(
     for (index, candidate) in candidates.iter().enumerate() {
         let has_other = included.last() >= Some(&forced);
         match unfit {
-            Unfit::LeaveOut if has_other && !goes_on(logged) => break,
-            Unfit::Refuse if !goes_on(if has_other { logged } else { 0 }) => {
-                return Err(RunError::Stopped);
+            Unfit::LeaveOut if has_other => match step(&candidate.hash, logged) {
+                Step::Run => {}
+                Step::Skip => _ = passed.insert(candidate.tx.signer()),
+                Step::Stop => break,
+            },
+            Unfit::LeaveOut => {}
+            Unfit::Refuse => {
+                if step(&candidate.hash, if has_other { logged } else { 0 }) != Step::Run {
+                    return Err(RunError::Stopped);
+                }
             }
-            _ => {}
         }
         if unfit == Unfit::LeaveOut && index >= forced {
             if included.len() == max_included || gas_left < TRANSFER_GAS {

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     Attributes, BlockTerms, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput, Payload,
-    PayloadStatus, Recovery, header::tip_header, state::BlockMeta,
+    PayloadStatus, Recovery, TimeLimit, header::tip_header, state::BlockMeta,
 };
 
 /// Runs blocks with revm on the state of this node.
@@ -111,14 +111,14 @@ impl Executor for EmbeddedExecutor {
 
     async fn propose_within(
         &self,
-        time: Duration,
+        limit: TimeLimit,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
         report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
         self.blocking(move |processor| {
-            processor.propose(time, &attributes, forced, transactions, report)
+            processor.propose(&limit, &attributes, forced, transactions, report)
         })
         .await
     }

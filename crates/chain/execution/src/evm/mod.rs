@@ -10,6 +10,7 @@ mod access_list;
 mod block;
 mod block_state;
 mod bridge_deposits;
+mod build_timer;
 mod call;
 mod cancellation;
 mod chain;

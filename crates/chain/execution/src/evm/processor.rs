@@ -1,19 +1,17 @@
 //! Executes blocks on the head: builds them, and checks those of others.
 
-use std::{
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::sync::Arc;
 
 use alloy_consensus::Header;
-use alloy_primitives::{Bytes, U256, map::B256Set};
+use alloy_primitives::{B256, Bytes, U256, map::B256Set};
 use ande_primitives::Transactions;
 use ande_util::failpoint::{corrupts, failpoint_blocking};
 
 use super::{
     ReadError, SenderSource,
-    block::{Outcome, RunError, Unfit, run},
+    block::{Outcome, RunError, Step, Unfit, run},
     bridge_deposits::COURIER,
+    build_timer::BuildTimer,
     chain::{Chain, fault},
     forced::Forced,
     new_block::NewBlock,
@@ -21,7 +19,8 @@ use super::{
     senders::{RecoveredTx, all_of, decode_and_recover},
 };
 use crate::{
-    Attributes, ExecutionError, FeeReport, ForcedInput, Payload, PayloadStatus, forced_included,
+    Attributes, ExecutionError, FeeReport, ForcedInput, Payload, PayloadStatus, TimeLimit,
+    forced_included,
     header::{
         before_parent, cannot_validate, check_clock, difference, is_on, moved, not_on_head,
         requests_hash,
@@ -57,7 +56,7 @@ impl BlockProcessor {
     /// See [`Executor::propose_within`](crate::Executor::propose_within).
     pub(super) fn propose(
         &self,
-        time: Duration,
+        limit: &TimeLimit,
         attributes: &Attributes,
         forced: Vec<ForcedInput>,
         offered: Transactions,
@@ -83,9 +82,11 @@ impl BlockProcessor {
             if block.fees.is_none() {
                 scope.spawn(|_| _ = offered.root());
             }
-            let begun = Instant::now();
-            let goes_on = |logged| logged < MAX_LOG_BYTES && begun.elapsed() < time;
-            run(block.environment(), &fit, first, Unfit::LeaveOut, &goes_on)
+            let mut timer = BuildTimer::start(limit);
+            let mut step = |hash: &B256, logged| {
+                if logged < MAX_LOG_BYTES { timer.step(hash) } else { Step::Stop }
+            };
+            run(block.environment(), &fit, first, Unfit::LeaveOut, &mut step)
         });
         let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
         let is_whole = first == 0 && outcome.included.len() == given;
@@ -126,7 +127,7 @@ impl BlockProcessor {
         let decoded = decode_and_recover(&transactions, &*self.senders);
         let all = all_of(&decoded).map_err(refused)?;
         let (all, closing) = all.split_at(before_closing);
-        let outcome = run(block.environment(), all, 0, Unfit::Refuse, &|_| true)
+        let outcome = run(block.environment(), all, 0, Unfit::Refuse, &mut |_, _| Step::Run)
             .map_err(|error| refused(error.to_string()))?;
         block.check_system_calls((all, closing), forced, &outcome).map_err(refused)?;
         self.seal(attributes, block.header, outcome, transactions)
@@ -255,7 +256,10 @@ impl BlockProcessor {
         let has_moved = || self.chain.head() != block.parent.head;
         let is_certified = forced.is_none();
         let goes_on = |logged| (is_certified || logged < MAX_LOG_BYTES) && !has_moved();
-        let run = || run(block.environment(), &all, first, Unfit::Refuse, &goes_on);
+        let run = || {
+            let mut step = |_: &B256, logged| if goes_on(logged) { Step::Run } else { Step::Stop };
+            run(block.environment(), &all, first, Unfit::Refuse, &mut step)
+        };
         let mut outcome = match run() {
             Ok(outcome) => outcome,
             Err(RunError::Stopped) if has_moved() => return Ok(moved()),

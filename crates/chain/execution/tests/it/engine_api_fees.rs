@@ -36,7 +36,7 @@ async fn accepts_the_blocks(client: impl Fn() -> ExecutionClient) {
             (vec![deposit(number - 1, FUND, 5)], vec![paying(0, number - 1, 2 * GWEI)]);
         // The executor fails unless the client finds the block valid.
         let block = executor.propose_within(
-            Duration::MAX,
+            Duration::MAX.into(),
             node.attributes().await,
             forced,
             pooled.into(),

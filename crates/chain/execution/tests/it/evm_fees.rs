@@ -82,7 +82,7 @@ async fn build(
 ) -> Payload {
     let attributes = node.attributes().await;
     let built = node.executor.propose_within(
-        Duration::MAX,
+        Duration::MAX.into(),
         attributes,
         forced.into(),
         pooled.into(),

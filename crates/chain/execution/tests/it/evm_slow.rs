@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use alloy_consensus::TxEip1559;
-use alloy_primitives::{Address, B256, Bytes, TxKind, hex};
-use ande_execution::{EvmGenesis, Executor as _, Payload, PayloadStatus, SenderSource};
+use alloy_primitives::{Address, B256, Bytes, TxKind, hex, keccak256};
+use ande_execution::{EvmGenesis, Executor as _, Payload, PayloadStatus, SenderSource, TimeLimit};
 use ande_primitives::Transactions;
 use tokio::sync::Notify;
 
@@ -33,13 +33,30 @@ fn loops() -> Vec<Bytes> {
 async fn a_proposer_begins_no_transaction_when_its_time_is_up() {
     let [proposer, node] = [(); 2].map(|()| Node::with(with_much_gas()));
     let (all, attributes) = (loops(), proposer.attributes().await);
-    let time = Duration::from_millis(100);
+    let time = Duration::from_millis(100).into();
     let building =
         proposer.executor.propose_within(time, attributes, Vec::new(), all.clone().into(), None);
     let built = tokio::time::timeout(LIMIT, building).await.expect("it goes on").unwrap();
     let count = built.transactions.len();
     assert!((1..all.len()).contains(&count) && built.transactions[..] == all[..count], "{count}");
     assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
+}
+
+#[tokio::test]
+async fn only_reserved_transactions_start_after_the_time_and_only_during_the_reserve() {
+    let [proposer, node] = [(); 2].map(|()| Node::with(with_much_gas()));
+    let create = TxEip1559 { gas_limit: 100_000, ..tx(0) };
+    let all: Vec<Bytes> = (0..3).map(|who| wallet(who).raw(create.clone())).collect();
+    for (reserve, expected) in [(Duration::MAX, &[0, 2][..]), (Duration::ZERO, &[0])] {
+        let reserved = [keccak256(&all[2])].into_iter().collect();
+        let limit = TimeLimit { time: Duration::ZERO, reserve, reserved };
+        let (attributes, all) = (proposer.attributes().await, Transactions::from(all.clone()));
+        let building =
+            proposer.executor.propose_within(limit, attributes, Vec::new(), all.clone(), None);
+        let built = building.await.unwrap();
+        assert!(built.transactions.iter().eq(expected.iter().map(|index| &all[*index])));
+        assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
+    }
 }
 
 /// Tells that a block is about to be executed.

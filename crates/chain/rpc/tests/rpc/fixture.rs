@@ -586,7 +586,8 @@ impl Node {
                     parent_consensus_hash: parent_hash,
                 };
                 let (offered, report) = (transactions.clone().into(), self.report.take());
-                let built = evm.propose_within(Duration::MAX, attributes, forced, offered, report);
+                let built =
+                    evm.propose_within(Duration::MAX.into(), attributes, forced, offered, report);
                 let payload = built.await.unwrap();
                 let given = transactions.iter().all(|raw| payload.transactions.contains(raw));
                 assert!(given, "a transaction was left out");

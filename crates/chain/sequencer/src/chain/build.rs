@@ -5,12 +5,9 @@ use std::time::Instant;
 use alloy_primitives::{B256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_consensus_api::{AppError, Candidate, Turn};
-use ande_execution::Payload;
+use ande_execution::{Payload, TimeLimit};
 use ande_primitives::{Block, Header, Round, Transactions, forks::Fork};
-use ande_util::{
-    clock::now_ms,
-    failpoint::{corrupts, failpoint},
-};
+use ande_util::{clock::now_ms, failpoint::failpoint};
 use scopeguard::ScopeGuard;
 use tracing::{debug, warn};
 
@@ -22,6 +19,8 @@ use super::{
     frame::Frame,
     ordering::{reorder, validate_order},
     pace::{LITTLE_GAS, Pace},
+    reserve::{self, Built},
+    selection::Reserved,
     tip::{Tip, earliest_after},
     unavailable,
     unposted::room,
@@ -141,7 +140,8 @@ impl Chain {
         let grows_until = Instant::now() + pace.time() / 2;
         while !frame.forced.inputs.is_empty() {
             let begun = Instant::now();
-            let (payload, _) = self.propose(frame, Transactions::default(), pace).await?;
+            let (payload, _) =
+                self.propose(frame, Transactions::default(), pace.time().into()).await?;
             let forced = &mut frame.forced;
             forced.gas = payload.decode_header().map_err(unavailable)?.gas_used;
             forced.bytes = payload.transactions.length();
@@ -163,7 +163,7 @@ impl Chain {
     }
 
     /// Bytes of transactions that a block built now may have.
-    fn room(&self, pace: Pace) -> usize {
+    pub(super) fn room(&self, pace: Pace) -> usize {
         let config = &self.parts.config;
         let accepted = self.parts.store.heads().borrow().safe;
         let limit = config.max_unposted_bytes;
@@ -186,7 +186,7 @@ impl Chain {
     }
 
     /// Fewer bytes than `wanted`, when batches wait for the settlement chain and one would end with unused room.
-    fn room_to_fill_batch(&self, wanted: usize) -> Option<usize> {
+    pub(super) fn room_to_fill_batch(&self, wanted: usize) -> Option<usize> {
         let batch = (*self.parts.batch_room.borrow())?;
         let accepted = self.parts.store.heads().borrow().safe;
         let parent = self.tip.lock().parent.height;
@@ -200,54 +200,18 @@ impl Chain {
         unposted.fill(batch, parent, wanted)
     }
 
-    /// What the pool has for a block after the forced transactions, in the order of the chain at a base fee.
-    /// Senders of `passed` ones have only those before them.
-    fn next_transactions(
-        &self,
-        frame: &Frame,
-        base_fee: u128,
-        pace: Pace,
-        passed: &B256Set,
-    ) -> Transactions {
-        let pool = &self.parts.pool;
-        let best = |room| {
-            let (room, mut has_gas) = (frame.rest_of(pool.room_within(room)), pace.gas_meter());
-            let is_free = base_fee == 0 && self.parts.config.ordering == Ordering::TipDescending;
-            let mut stays_free = frame.target_meter();
-            pool.best_for(room, |it| {
-                if it.sender()[0] == 0xce && corrupts("censor-senders") {
-                    return false;
-                }
-                !passed.contains(&it.hash()) && (!is_free || stays_free(it)) && has_gas(it)
-            })
-        };
-        let mut chosen = best(self.room(pace));
-        let wanted = frame.bytes() + chosen.iter().map(|it| it.raw().length()).sum::<usize>();
-        if let Some(room) = self.room_to_fill_batch(wanted) {
-            chosen = best(room);
-        }
-        match self.parts.config.ordering {
-            Ordering::Arrival => pool.offer(chosen.iter()),
-            Ordering::TipDescending => {
-                let known: Vec<_> =
-                    chosen.iter().map(|chosen| (chosen.hash(), chosen.summary())).collect();
-                pool.offer(reorder(&known, &chosen, base_fee))
-            }
-        }
-    }
-
     /// Builds a payload; also says how many forced transactions it begins with.
     async fn propose(
         &self,
         frame: &Frame,
         transactions: Transactions,
-        pace: Pace,
+        limit: TimeLimit,
     ) -> Result<(Payload, usize), AppError> {
         let (forced, report) = (frame.forced.inputs.clone(), frame.report.clone());
         let payload = self
             .parts
             .executor
-            .propose_within(pace.time(), frame.attributes, forced, transactions, report)
+            .propose_within(limit, frame.attributes, forced, transactions, report)
             .await
             .map_err(unavailable)?;
         let outcomes = payload.forced_outcomes().map_err(unavailable)?;
@@ -255,9 +219,9 @@ impl Chain {
     }
 
     async fn propose_by_arrival(&self, frame: &Frame, pace: Pace) -> Result<Payload, AppError> {
-        let chosen =
+        let (chosen, _) =
             self.next_transactions(frame, self.parts.pool.base_fee(), pace, &B256Set::default());
-        let (payload, first) = self.propose(frame, chosen.clone(), pace).await?;
+        let (payload, first) = self.propose(frame, chosen.clone(), pace.time().into()).await?;
         if payload.transactions.len() - first < chosen.len() {
             self.drop_included(chosen.hashes()).await?;
         }
@@ -267,9 +231,10 @@ impl Chain {
     /// Builds a block by tips. While the execution leaves half of it empty, the pool chooses again without those that were
     /// left out: else high tips that are never paid could keep all others out.
     async fn propose_by_tip(&self, frame: &Frame, pace: Pace) -> Result<Payload, AppError> {
+        let pace = pace.with_reserve(*self.reserve_gas.lock());
         let (ordered_at, mut passed) = (self.parts.pool.base_fee(), B256Set::default());
         let waiting = self.parts.pool.status().pending;
-        let mut ordered = self.next_transactions(frame, ordered_at, pace, &passed);
+        let (mut ordered, mut reserved) = self.next_transactions(frame, ordered_at, pace, &passed);
         // What begins with forced transactions no client knows how to build.
         let material = match frame.forced.inputs.as_slice() {
             [] if frame.report.is_none() => {
@@ -285,9 +250,25 @@ impl Chain {
         let is_final = ordered.len() >= waiting || chosen != ordered;
         let until = Instant::now() + pace.time() / 2;
         loop {
-            let (payload, first) =
-                self.propose_in_order(frame, chosen, (&ordered, ordered_at), pace).await?;
+            let (begun, allowed) = (Instant::now(), pace.time());
+            let (payload, first) = self
+                .propose_in_order(frame, chosen, (&ordered, ordered_at), &reserved, pace)
+                .await?;
             let header = payload.decode_header().map_err(unavailable)?;
+            // A large turn leaves out the highest tips, so it does not show whether they are still slow.
+            if !reserved.is_large_turn {
+                let hashes = payload.transactions.hashes().iter();
+                let included = hashes.filter(|hash| reserved.hashes.contains(*hash)).count();
+                let built = Built {
+                    allowed,
+                    took: begun.elapsed(),
+                    gas_used: header.gas_used,
+                    reserved_gas: reserved.gas,
+                    has_all_reserved: included == reserved.hashes.len(),
+                };
+                *self.reserve_gas.lock() =
+                    reserve::next_gas(pace.reserve_gas, pace.reserve_time(), built);
+            }
             if is_final
                 || frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len()
                 || header.gas_used > header.gas_limit / 2
@@ -298,7 +279,7 @@ impl Chain {
             }
             let included: B256Set = payload.transactions.hashes().iter().copied().collect();
             passed.extend(ordered.hashes().iter().filter(|hash| !included.contains(*hash)));
-            ordered = self.next_transactions(frame, ordered_at, pace, &passed);
+            (ordered, reserved) = self.next_transactions(frame, ordered_at, pace, &passed);
             if ordered.hashes().iter().all(|hash| included.contains(hash)) {
                 return Ok(payload);
             }
@@ -313,17 +294,19 @@ impl Chain {
         frame: &Frame,
         mut chosen: Transactions,
         (ordered, ordered_at): (&Transactions, u128),
+        reserved: &Reserved,
         pace: Pace,
     ) -> Result<(Payload, usize), AppError> {
         let pool = &self.parts.pool;
         for _ in 0..MAX_PROPOSALS {
-            let (payload, first) = self.propose(frame, chosen.clone(), pace).await?;
+            let (payload, first) =
+                self.propose(frame, chosen.clone(), pace.limit(&reserved.hashes)).await?;
             let header = payload.decode_header().map_err(unavailable)?;
             let built = frame.rules.of_mempool(&payload.transactions, first);
             if built.len() < chosen.len() {
                 let hashes = frame.rules.of_mempool(payload.transactions.hashes(), first);
                 let gas_left = frame.gas().saturating_sub(header.gas_used);
-                pool.left_out(&refused(chosen.hashes(), hashes), gas_left);
+                pool.left_out(&reserved.refused(chosen.hashes(), hashes), gas_left);
             }
             let base_fee = u128::from(header.base_fee_per_gas.unwrap_or_default());
             if base_fee == ordered_at && *ordered == *built {
@@ -341,7 +324,7 @@ impl Chain {
             chosen = reorder(known, built, base_fee).cloned().collect();
         }
         warn!("found no valid order for the mempool transactions; the block includes none of them");
-        self.propose(frame, Transactions::default(), pace).await
+        self.propose(frame, Transactions::default(), pace.time().into()).await
     }
 
     /// Takes transactions that are already in the chain out of the pool: they came back by gossip
@@ -352,14 +335,6 @@ impl Chain {
         self.parts.pool.remove(gone.collect());
         Ok(())
     }
-}
-
-/// Returns the chosen transactions that were tried and are not `included`. After the last included one, the block may
-/// have been full.
-fn refused(chosen: &[B256], included: &[B256]) -> Vec<B256> {
-    let tried = chosen.iter().take_while(|hash| Some(*hash) != included.last());
-    let included: B256Set = included.iter().copied().collect();
-    tried.filter(|hash| !included.contains(*hash)).copied().collect()
 }
 
 /// Timestamp of a block built now: never before its parent's, and in a later second when each block

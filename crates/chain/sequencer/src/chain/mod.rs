@@ -18,6 +18,8 @@ mod omissions;
 mod ordering;
 mod pace;
 mod replay;
+mod reserve;
+mod selection;
 mod set_change;
 mod sole_budget;
 mod stage;
@@ -111,6 +113,8 @@ pub struct Chain {
     tip: Mutex<Tip>,
     unposted: Mutex<Unposted>,
     timely_bytes: Mutex<TimelyBytes>,
+    /// The compute gas of the next block's [`reserve`], if it needs one.
+    reserve_gas: Mutex<Option<u64>>,
     sole_budget: Mutex<SoleBudget>,
     omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
@@ -141,6 +145,7 @@ impl Chain {
             tip: Mutex::new(tip),
             unposted: Mutex::new(unposted),
             timely_bytes: Mutex::new(TimelyBytes::ANY),
+            reserve_gas: Mutex::default(),
             omissions: Mutex::default(),
             inclusion_grace: InclusionGrace::default(),
             proposed_report: Mutex::default(),

@@ -3,7 +3,9 @@
 
 use std::time::{Duration, Instant};
 
+use alloy_primitives::map::B256Set;
 use ande_consensus_api::Turn;
+use ande_execution::TimeLimit;
 use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
 use ande_txpool::PooledTransaction;
 use tracing::info;
@@ -95,6 +97,8 @@ pub(super) struct Pace {
     gas: Option<u64>,
     /// Most bytes of transactions.
     pub(super) bytes: usize,
+    /// The compute gas of the block's [`reserve`](super::reserve), if it has one.
+    pub(super) reserve_gas: Option<u64>,
 }
 
 impl Pace {
@@ -111,6 +115,7 @@ impl Pace {
             max_execution: Duration::MAX,
             gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS),
             bytes: bytes.min(timely.limit),
+            reserve_gas: None,
         }
     }
 
@@ -136,6 +141,25 @@ impl Pace {
         Self { bytes: self.bytes.min(bytes), ..self }
     }
 
+    /// Gives the block a reserve of this compute gas, or none.
+    pub(super) const fn with_reserve(self, reserve_gas: Option<u64>) -> Self {
+        Self { reserve_gas, ..self }
+    }
+
+    /// Returns the duration of a reserve: a quarter of the execution time that the timeout allows.
+    pub(super) fn reserve_time(self) -> Duration {
+        self.planned / 8
+    }
+
+    /// Returns the executor's limit from now on.
+    pub(super) fn limit(self, reserved: &B256Set) -> TimeLimit {
+        TimeLimit { time: self.time(), reserve: self.reserve(), reserved: reserved.clone() }
+    }
+
+    fn reserve(self) -> Duration {
+        self.reserve_gas.map_or(Duration::ZERO, |_| self.reserve_time())
+    }
+
     /// The part of the planned time that has passed.
     pub(super) fn took(self) -> f64 {
         self.begun.elapsed().div_duration_f64(self.planned)
@@ -144,7 +168,7 @@ impl Pace {
     /// For executing from now on. The other half is for the last transaction, the state's root and an execution client.
     pub(super) fn time(self) -> Duration {
         let elapsed = self.begun.elapsed();
-        let half = self.planned.saturating_sub(elapsed) / 2;
+        let half = (self.planned.saturating_sub(elapsed) / 2).saturating_sub(self.reserve());
         half.min(self.max_execution).max(self.sole_execution.saturating_sub(elapsed))
     }
 
@@ -217,6 +241,7 @@ mod tests {
             max_execution: Duration::MAX,
             gas: None,
             bytes: FULL,
+            reserve_gas: None,
         }
     }
 
@@ -231,6 +256,16 @@ mod tests {
         assert_eq!(execution_ms(1_000, 1_600), [400, 1_000]);
         assert_eq!(execution_ms(200, 2_400), [200, 200]);
         assert_eq!(execution_ms(2_000, 900), [225, 600], "the deadline comes first");
+    }
+
+    #[test]
+    fn the_reserve_takes_its_time_from_the_share_of_the_timeout() {
+        let millis = |block_ms, until_deadline_ms| {
+            let pace = pace(until_deadline_ms).without_forced(Duration::from_millis(block_ms));
+            let limit = pace.with_reserve(Some(LITTLE_GAS)).limit(&B256Set::default());
+            [limit.time, limit.reserve].map(|time| time.as_millis())
+        };
+        assert_eq!([millis(2_000, 3_200), millis(200, 2_400)], [[600, 200], [200, 150]]);
     }
 
     #[test]

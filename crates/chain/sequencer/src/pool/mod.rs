@@ -185,14 +185,18 @@ impl TransactionPool {
     pub fn best_for(
         &self,
         room: BlockRoom,
-        mut wanted: impl FnMut(&PooledTransaction) -> bool,
+        wanted: impl FnMut(&PooledTransaction) -> bool,
     ) -> Vec<Arc<PooledTransaction>> {
-        // The pool counts bytes without their length prefixes.
-        let mut left = room.bytes;
-        self.held.lock().pool.best_where(room, |transaction| {
-            let rest = left.checked_sub(transaction.raw().length()).filter(|_| wanted(transaction));
-            rest.map(|rest| left = rest).is_some()
-        })
+        self.held.lock().pool.best_where(room, within_encoded(room.bytes, wanted))
+    }
+
+    /// Like [`best_for`](Self::best_for), by waiting time instead of by tip.
+    pub(crate) fn longest_waiting(
+        &self,
+        room: BlockRoom,
+        wanted: impl FnMut(&PooledTransaction) -> bool,
+    ) -> Vec<Arc<PooledTransaction>> {
+        self.held.lock().pool.longest_waiting(room, within_encoded(room.bytes, wanted))
     }
 
     /// Pooled transactions as the list for a block. The executor finds their hashes and signers ready.
@@ -391,5 +395,16 @@ impl TransactionPool {
     #[must_use]
     pub fn arrivals(&self) -> broadcast::Receiver<B256> {
         self.arrivals.subscribe()
+    }
+}
+
+/// Limits the `wanted` transactions to `bytes` with their length prefixes, which [`Pool`] does not count.
+fn within_encoded(
+    mut bytes: usize,
+    mut wanted: impl FnMut(&PooledTransaction) -> bool,
+) -> impl FnMut(&PooledTransaction) -> bool {
+    move |transaction| {
+        let rest = bytes.checked_sub(transaction.raw().length()).filter(|_| wanted(transaction));
+        rest.map(|rest| bytes = rest).is_some()
     }
 }

@@ -10,7 +10,7 @@ use alloy_primitives::{B256, Bytes};
 use ande_consensus_api::{Application as _, Turn, Verdict};
 use ande_execution::{
     Attributes, EmbeddedExecutor, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput,
-    Payload, PayloadStatus, Recovery,
+    Payload, PayloadStatus, Recovery, TimeLimit,
 };
 use ande_primitives::{Round, Transactions};
 use ande_sequencer::SequencerConfig;
@@ -23,10 +23,12 @@ use crate::{
 };
 
 /// What the client builds.
-enum Answer {
+pub enum Answer {
     Nothing,
     /// Nothing, and the first transaction takes the EVM all of its time.
     Slow,
+    /// Like `Slow`, but the time really passes, and the reserve never runs out.
+    Crowded,
     /// Nothing, and the EVM's time limit is recorded.
     Timed(Duration),
     /// A block of these transactions in this order, changed.
@@ -51,21 +53,25 @@ impl Executor for WithBuilder {
 
     async fn propose_within(
         &self,
-        time: Duration,
+        limit: TimeLimit,
         attributes: Attributes,
         forced: Vec<ForcedInput>,
         transactions: Transactions,
         report: Option<FeeReport>,
     ) -> Result<Payload, ExecutionError> {
-        let time = match &mut *self.answer.lock().await {
-            Answer::Slow => Duration::ZERO,
-            Answer::Timed(recorded) => {
-                *recorded = time;
-                time
+        let limit = match &mut *self.answer.lock().await {
+            Answer::Slow => Duration::ZERO.into(),
+            Answer::Crowded => {
+                tokio::time::sleep(limit.time).await;
+                TimeLimit { time: Duration::ZERO, reserve: Duration::MAX, ..limit }
             }
-            _ => time,
+            Answer::Timed(recorded) => {
+                *recorded = limit.time;
+                limit
+            }
+            _ => limit,
         };
-        self.evm.propose_within(time, attributes, forced, transactions, report).await
+        self.evm.propose_within(limit, attributes, forced, transactions, report).await
     }
 
     async fn client_block(
@@ -74,7 +80,7 @@ impl Executor for WithBuilder {
         _: &[Bytes],
     ) -> Result<Option<Payload>, ExecutionError> {
         match &*self.answer.lock().await {
-            Answer::Nothing | Answer::Slow | Answer::Timed(_) => {
+            Answer::Nothing | Answer::Slow | Answer::Crowded | Answer::Timed(_) => {
                 Err(ExecutionError::Unavailable("the client is late".into()))
             }
             Answer::Of(transactions, change) => {
@@ -113,15 +119,15 @@ impl Executor for WithBuilder {
 }
 
 /// A proposer with a client, and a validator without.
-struct Pair {
-    proposer: Node,
-    validator: Node,
-    answer: Arc<Mutex<Answer>>,
+pub struct Pair {
+    pub proposer: Node,
+    pub validator: Node,
+    pub answer: Arc<Mutex<Answer>>,
     round: u32,
 }
 
 impl Pair {
-    async fn open(dir_a: &Path, dir_b: &Path) -> Self {
+    pub async fn open(dir_a: &Path, dir_b: &Path) -> Self {
         let answer = Arc::new(Mutex::new(Answer::Nothing));
         let builder = answer.clone();
         let proposer = Node::bridged(dir_a, |evm| Arc::new(WithBuilder { evm, answer: builder }));

@@ -16,3 +16,4 @@ mod lists;
 mod locked;
 mod mutated_transactions;
 mod none;
+mod slow;

@@ -1,6 +1,8 @@
 //! Order of a block.
 
-use ande_txpool::{BlockRoom, Pool, PoolLimits};
+use std::sync::Arc;
+
+use ande_txpool::{BlockRoom, Pool, PoolLimits, PooledTransaction};
 
 use crate::transactions::{Spec, insert, pool, room};
 
@@ -12,7 +14,11 @@ fn filled(specs: &[Spec]) -> Pool {
 
 /// (sender, nonce) of the chosen ones.
 fn chosen(pool: &Pool, max_transactions: usize, max_bytes: usize) -> Vec<(u8, u64)> {
-    pool.best(BlockRoom { bytes: max_bytes, ..room(max_transactions) })
+    named(&pool.best(BlockRoom { bytes: max_bytes, ..room(max_transactions) }))
+}
+
+fn named(transactions: &[Arc<PooledTransaction>]) -> Vec<(u8, u64)> {
+    transactions
         .iter()
         .map(|tx| {
             let sender =
@@ -186,4 +192,19 @@ fn who_hears_of_a_block_before_this_node_does_has_nothing_waiting_either() {
     pool.commit(&[first.hash()], &[first.sender()]);
     pool.update_base_fee();
     assert_eq!(chosen(&pool, 2, ALL)[0], (6, 1));
+}
+
+#[test]
+fn the_longest_waiting_for_their_size_go_first_whatever_the_tips() {
+    // Sender 0 has 2.6 times the compute gas of the others in each transaction.
+    let large = |nonce| Spec { input: 300, ..Spec::new(0, nonce, 9) };
+    let mut pool = filled(&[large(0), large(1), Spec::new(1, 0, 1), Spec::new(2, 0, 5)]);
+    let order = |pool: &Pool, count| named(&pool.longest_waiting(room(count), |_| true));
+    assert_eq!(order(&pool, ALL), [(1, 0), (0, 0), (2, 0), (0, 1)]);
+    assert_eq!(order(&pool, 1), [(1, 0)]);
+    let without_first = pool.longest_waiting(room(ALL), |it| it.hash() != large(0).signed().hash());
+    assert_eq!(named(&without_first), [(1, 0), (2, 0)]);
+
+    insert(&mut pool, Spec { fee: 2_000_000, ..Spec::new(1, 0, 99) }.signed()).unwrap();
+    assert_eq!(order(&pool, 3), [(2, 0), (0, 0), (1, 0)], "a replacement waits anew");
 }
