@@ -60,7 +60,7 @@ pub(super) struct Chain {
     pub(super) beside_logs: Vec<Included>,
     /// A transaction with 4,300 × size logs in each of these blocks.
     pub(super) with_logs: Vec<Included>,
-    /// The last transaction of each block with 300 × size transactions of 1 KB.
+    /// The last transaction of each block with 300 × size transactions of 1 KB, or as many as fit.
     pub(super) in_full_blocks: Vec<Included>,
     /// A failing transaction with 14,500 × size calls, after two others.
     pub(super) with_calls: Included,

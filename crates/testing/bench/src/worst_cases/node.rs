@@ -1,4 +1,5 @@
-//! The measured node: one validator with a bridge and fees, default limits, and all namespaces.
+//! The measured node: one validator with a bridge and fees, the largest blocks that an operator can
+//! configure, all namespaces, and the default limits of the RPC and the mempool.
 
 use std::{
     fs,
@@ -59,7 +60,9 @@ pub(super) struct Meter {
 
 impl Node {
     pub(super) async fn start(dir: &Path, options: &Options) -> Result<Self> {
-        let mut config = target::config(dir, Mode::Contract, 1, options, &SETTINGS)?;
+        let max_blobs = ande_batch_codec::MAX_BLOBS.to_string();
+        let env = [&SETTINGS[..], &[("ANDE_BATCHER__MAX_BLOBS", &*max_blobs)]].concat();
+        let mut config = target::config(dir, Mode::Contract, 1, options, &env)?;
         config.ports = config.ports.with_free_attesters(1)?;
         config.accounts = Some(programs::allocation());
         (config.fees, config.gas_limit) = (Some(Fees::L1), REACHABLE_GAS_LIMIT);
