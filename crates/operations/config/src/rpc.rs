@@ -45,7 +45,7 @@ pub struct RawRpc {
     pub connections_per_address: usize,
     /// Addresses or CIDR networks of load balancers, which are exempt from the limits per address.
     /// The node charges their requests to the last address in the `X-Forwarded-For` header when it
-    /// applies `request_bytes` and `unsent_bytes`. List only proxies that append to this header.
+    /// applies the other limits of an address. List only proxies that append to this header.
     pub trusted_proxies: Vec<String>,
     /// Maximum size of a request body, in bytes.
     pub body_bytes: u32,
@@ -65,10 +65,11 @@ pub struct RawRpc {
     /// Maximum number of calls of one JSON-RPC batch that run concurrently. A batch that contains
     /// only transactions may exceed this and use a quarter of the free `calls_at_once`.
     pub batch_concurrency: usize,
-    /// Maximum number of calls that run concurrently, across all clients.
+    /// Maximum number of calls that run concurrently, across all clients. One address may use a
+    /// quarter.
     pub calls_at_once: usize,
     /// Maximum number of queued and running calls, across all clients. Further calls fail with code
-    /// -32005, and whole HTTP requests get status 429.
+    /// -32005, and whole HTTP requests get status 429. One address may use a quarter.
     pub calls_waiting: usize,
     /// Maximum number of queued and running calls per WebSocket. Further calls fail with code
     /// -32005.
@@ -86,11 +87,11 @@ pub struct RawRpc {
     pub ready_lag: u64,
     /// Age of the last successful L1 read above which `/readyz` warns, in milliseconds.
     pub l1_stale_after_ms: u64,
-    /// Maximum number of cheap state reads that run concurrently.
+    /// Maximum number of cheap state reads that run concurrently. One address may use half.
     pub state_reads: usize,
     /// Maximum number of expensive reads that run concurrently: calls, gas estimates, traces, log
     /// queries and reads of whole blocks. Each can occupy a CPU core. The default is the number of
-    /// cores, and at least 2.
+    /// cores, and at least 2. One address may use half.
     pub heavy_reads: usize,
     /// Gas cap of `eth_call` and `eth_estimateGas`.
     pub call_gas: u64,
@@ -100,14 +101,14 @@ pub struct RawRpc {
     /// Maximum number of logs in one response.
     pub logs: usize,
     /// Maximum number of installed filters, across all clients. A large filter counts more than
-    /// once.
+    /// once. One address may use a quarter.
     pub filters: usize,
     /// Time after which the node removes a filter that is not polled, in milliseconds.
     pub filter_lifetime_ms: u64,
     /// Maximum number of subscriptions per connection.
     pub subscriptions: u32,
     /// Maximum number of subscriptions, across all clients. A log subscription counts once more for
-    /// every 32 addresses and topics.
+    /// every 32 addresses and topics. One address may use a quarter.
     pub total_subscriptions: usize,
     /// Maximum number of outgoing messages that are queued per WebSocket.
     pub socket_queue: u32,
@@ -121,7 +122,8 @@ pub struct RawRpc {
     /// Maximum time that `eth_sendRawTransactionSync` waits, in milliseconds. It must be below
     /// `call_timeout_ms`.
     pub max_sync_wait_ms: u64,
-    /// Maximum number of `eth_sendRawTransactionSync` calls that wait at the same time.
+    /// Maximum number of `eth_sendRawTransactionSync` calls that wait at the same time. One address
+    /// may use a quarter.
     pub sync_waits: usize,
     /// Priority fee that the node suggests while nearly all of the last 20 blocks are empty, in wei
     /// per gas. The node suggests `pool.min_tip` if that is higher.

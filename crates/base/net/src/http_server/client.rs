@@ -1,7 +1,6 @@
 //! The client of a request, through which a handler uses the server's budgets.
 
 use std::{
-    net::IpAddr,
     pin::Pin,
     sync::{
         Arc, OnceLock,
@@ -20,7 +19,7 @@ use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::http_server::{
-    Hangup, Reservation, Room, Shed, Unread, Unsent, address::Usage, capacity::Capacity,
+    Caller, Hangup, Reservation, Room, Shed, Unread, Unsent, address::Usage, capacity::Capacity,
     request_body, request_budget::Account, slot_table::Identity, slots::Slot,
 };
 
@@ -90,10 +89,10 @@ impl Client {
         Self { link, account: Account { capacity, allowance, address } }
     }
 
-    /// Returns the address to which limits apply, or `None` for a trusted proxy that names no client.
+    /// Returns the caller to which a [`Quota`](super::Quota) charges this client's requests.
     #[must_use]
-    pub fn address(&self) -> Option<IpAddr> {
-        self.account.address.as_ref().map(|usage| usage.address)
+    pub fn caller(&self) -> Caller {
+        Caller(self.account.address.as_ref().map(|usage| usage.address))
     }
 
     /// The connection limit that this connection exceeds. Such a connection is closed after one response, or when

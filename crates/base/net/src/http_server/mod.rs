@@ -10,11 +10,14 @@
 //!   Only received bytes count, so a declared length reserves nothing.
 //! * **Response memory.** A response counts against the [`AnswerBudget`] until it is sent.
 //!
-//! An IPv6 /64 counts as one address. Behind a trusted proxy, the memory limits apply to the
+//! Handlers divide their own resources between addresses with a [`Quota`].
+//!
+//! An IPv6 /64 counts as one address. Behind a trusted proxy, the memory limits and quotas apply to the
 //! address in `X-Forwarded-For`. [`Shed`] lists the reasons for which the server sheds load.
 
 mod address;
 mod budget;
+mod caller;
 mod capacity;
 mod client;
 mod connection;
@@ -23,6 +26,7 @@ mod head_end;
 mod header_timeout;
 mod limits;
 mod message_gate;
+mod quota;
 mod request_body;
 mod request_budget;
 mod server;
@@ -31,10 +35,12 @@ mod slots;
 mod streams;
 
 pub use budget::{Admitted, AnswerBudget, Room, Unsent};
+pub use caller::Caller;
 pub use client::Client;
 pub use hangup::Hangup;
 pub use ipnet::IpNet;
 pub use limits::{Limits, Shed};
+pub use quota::{Permit, Quota};
 pub use request_body::Unread;
 pub use request_budget::Reservation;
 pub use server::{Answer, Server};

@@ -3,17 +3,17 @@
 use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alloy_primitives::B256;
-use ande_net::peer::PeerTarget;
+use ande_net::{
+    http_server::{Permit, Quota},
+    peer::PeerTarget,
+};
 use ande_primitives::{Domain, Era, MAX_COMMITTEE, SignedAcceptance};
 use ande_util::clock::TokenBucket;
 use async_trait::async_trait;
 use futures::future::join_all;
 use lru::LruCache;
 use parking_lot::Mutex;
-use tokio::{
-    sync::{Semaphore, SemaphorePermit},
-    time::{Instant, timeout},
-};
+use tokio::time::{Instant, timeout};
 
 use crate::delay::{AcceptanceError, Issuer, Mempool};
 
@@ -129,21 +129,26 @@ impl Collector {
 #[derive(Debug)]
 struct Budget {
     requests: Mutex<TokenBucket>,
-    fan_outs: Semaphore,
+    /// The part of that rate that one address gets.
+    shares: Quota,
+    fan_outs: Quota,
 }
 
 impl Budget {
     fn new((per_second, fan_outs): (u32, usize)) -> Self {
         let requests =
             TokenBucket::new(per_second, MAX_COMMITTEE as u32, Instant::now().into_std());
-        Self { requests: requests.into(), fan_outs: Semaphore::new(fan_outs) }
+        let shares = Quota::places(per_second as usize);
+        Self { requests: requests.into(), shares, fan_outs: Quota::threads(fan_outs) }
     }
 
     /// Charges a fan-out. The bucket may go into debt, so that no validator set is too large.
-    fn take(&self, requests: usize) -> Result<SemaphorePermit<'_>, AcceptanceError> {
-        let permit = self.fan_outs.try_acquire().or(Err(AcceptanceError::RateLimited))?;
+    fn take(&self, requests: usize) -> Result<Permit, AcceptanceError> {
+        let permit = self.fan_outs.try_acquire(1).ok_or(AcceptanceError::RateLimited)?;
         let mut bucket = self.requests.lock();
-        if bucket.available(Instant::now().into_std()) < 1.0 {
+        if bucket.available(Instant::now().into_std()) < 1.0
+            || !self.shares.try_charge_for_a_second(requests)
+        {
             return Err(AcceptanceError::RateLimited);
         }
         bucket.charge(requests as f64);

@@ -4,6 +4,7 @@ use std::{num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alloy_primitives::B256;
 use ande_consensus_api::SignError;
+use ande_net::http_server::Quota;
 use ande_primitives::{Acceptance, Domain, SignedAcceptance};
 use ande_signing::remote_signer::{Statement, StatementSigner};
 use ande_util::{
@@ -12,7 +13,7 @@ use ande_util::{
 };
 use lru::LruCache;
 use tokio::{
-    sync::{Mutex, Semaphore},
+    sync::Mutex,
     time::{Instant, timeout},
 };
 use tracing::{debug, warn};
@@ -57,7 +58,9 @@ pub struct Issuer {
     signed: parking_lot::Mutex<LruCache<B256, SignedAcceptance>>,
     /// Locked while the key signs.
     budget: Mutex<TokenBucket>,
-    waiting: Semaphore,
+    /// The part of that rate that one address gets.
+    shares: Quota,
+    waiting: Quota,
 }
 
 impl Issuer {
@@ -71,8 +74,9 @@ impl Issuer {
     ) -> Self {
         let now = Instant::now().into_std();
         let budget = TokenBucket::new(SIGNATURES_PER_SECOND, SIGNATURES_PER_SECOND, now);
-        let (signed, waiting) = (LruCache::new(CACHED).into(), Semaphore::new(MAX_WAITING));
-        Self { key, domain, mempool, metrics, signed, budget: budget.into(), waiting }
+        let (signed, waiting) = (LruCache::new(CACHED).into(), Quota::threads(MAX_WAITING));
+        let shares = Quota::places(SIGNATURES_PER_SECOND as usize);
+        Self { key, domain, mempool, metrics, signed, budget: budget.into(), shares, waiting }
     }
 
     /// Returns this validator's acceptance, or `None` unless the next block could include the
@@ -95,14 +99,14 @@ impl Issuer {
     }
 
     async fn sign(&self, tx_hash: B256) -> Result<Option<SignedAcceptance>, AcceptanceError> {
-        let _permit = self.waiting.try_acquire().or(Err(AcceptanceError::RateLimited))?;
+        let _permit = self.waiting.try_acquire(1).ok_or(AcceptanceError::RateLimited)?;
         let mut budget = self.budget.lock().await;
         // During the wait another request may have signed, or a block may have come.
         if let Some(cached) = self.cached(tx_hash) {
             return Ok(Some(cached));
         }
         let Some(acceptance) = self.mempool.accept(tx_hash) else { return Ok(None) };
-        if !budget.take(Instant::now().into_std()) {
+        if !self.shares.try_charge_for_a_second(1) || !budget.take(Instant::now().into_std()) {
             return Err(AcceptanceError::RateLimited);
         }
         let signature = match self.key.sign(&self.domain, Statement::Acceptance(acceptance)).await {

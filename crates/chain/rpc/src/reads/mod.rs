@@ -10,13 +10,8 @@
 //!   subscription that waits for its client holds no block.
 
 mod cache;
-mod caller;
 mod pool;
-mod quota;
 
-pub(crate) use self::{
-    cache::BlockCache,
-    caller::Caller,
-    pool::ReadPool,
-    quota::{Permit, Quota},
-};
+pub(crate) use ande_net::http_server::{Caller, Permit, Quota};
+
+pub(crate) use self::{cache::BlockCache, pool::ReadPool};

@@ -12,9 +12,9 @@ use std::{
 };
 
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, oneshot};
+use tokio::sync::oneshot;
 
-use super::{Permit, Quota, caller::keep_until_encoded};
+use super::{Permit, Quota};
 use crate::RpcError;
 
 /// Time after which a thread starts no further read, so that callers of [`ReadPool::permit`] get
@@ -67,7 +67,7 @@ impl ReadPool {
             tracing::error!("a state read panicked");
             return Err(RpcError::Internal("the state read failed"));
         };
-        keep_until_encoded(share);
+        share.release_after_encoding();
         result
     }
 
@@ -81,7 +81,7 @@ impl ReadPool {
     }
 
     /// Starts a thread with `read`, unless another thread has taken it.
-    fn start(&self, read: &Pending, permit: Option<OwnedSemaphorePermit>) {
+    fn start(&self, read: &Pending, permit: Permit) {
         let Some(first) = read.lock().take() else { return };
         let waiting = Arc::clone(&self.waiting);
         tokio::task::spawn_blocking(move || {
@@ -103,7 +103,11 @@ mod tests {
 
     use futures::{FutureExt as _, future::join_all};
 
-    use super::{super::quota::tests::caller, *};
+    use super::{super::Caller, *};
+
+    fn caller(host: u8) -> Caller {
+        Caller(Some([192, 0, 2, host].into()))
+    }
 
     #[tokio::test]
     async fn a_running_read_holds_the_share_of_its_address_after_its_call_is_dropped() {

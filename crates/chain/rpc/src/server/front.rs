@@ -14,7 +14,7 @@ use tokio_util::task::AbortOnDropHandle;
 use tower::{Service, ServiceExt as _};
 
 use super::{rejection::reject, response_headers};
-use crate::{context::Context, reads::Caller};
+use crate::context::Context;
 
 /// Path of JSON-RPC.
 const RPC_PATH: &str = "/";
@@ -77,7 +77,7 @@ async fn route(
     request: Request,
     client: Client,
 ) -> Result<Response, !> {
-    let (parts, body) = Caller::from(&client).scope(routes.oneshot(request)).await?.into_parts();
+    let (parts, body) = client.caller().scope(routes.oneshot(request)).await?.into_parts();
     let Ok(body) = axum::body::to_bytes(body, usize::MAX).await else {
         return Ok(StatusCode::INTERNAL_SERVER_ERROR.into_response());
     };

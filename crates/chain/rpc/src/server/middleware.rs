@@ -18,7 +18,6 @@ use super::{
 use crate::{
     Namespace, error_codes,
     methods::{SEND, SUBSCRIBE, UNSUBSCRIBE, WAITING},
-    reads::Caller,
 };
 
 /// geth's message for a subscription over HTTP.
@@ -76,7 +75,7 @@ where
 
     fn call<'a>(&self, request: Request<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        Caller::from(&self.client).scope(async move {
+        self.client.caller().scope(async move {
             let forbidden = this.all.forbids(&request.method);
             let lacks_token = this.lacks_token(&request.method);
             let room = this.room();
@@ -92,7 +91,7 @@ where
 
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        Caller::from(&self.client).scope(async move {
+        self.client.caller().scope(async move {
             let room = this.room();
             if let Some(batch) = TransactionBatch::detect(&batch, &this.all, &this.own) {
                 return this.queued(this.transactions(batch, &room).await, room);
@@ -106,7 +105,7 @@ where
         notification: Notification<'a>,
     ) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        Caller::from(&self.client).scope(async move {
+        self.client.caller().scope(async move {
             this.without_id(notification).await;
             MethodResponse::notification()
         })

@@ -7,6 +7,7 @@
 use std::{io, sync::Arc, time::Duration};
 
 use ande_consensus_api::{Application, Heads};
+use ande_net::http_server::Quota;
 use ande_primitives::{Canonical as _, Height};
 use axum::{
     Router,
@@ -16,7 +17,7 @@ use axum::{
     routing::get,
 };
 use serde::Deserialize;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::watch;
 use tracing::warn;
 
 /// Response header with the serving node's latest height.
@@ -38,7 +39,7 @@ struct Blocks {
     chain: Arc<dyn Application>,
     heads: watch::Receiver<Heads>,
     genesis: Option<ReadGenesis>,
-    reads: Arc<Semaphore>,
+    reads: Arc<Quota>,
 }
 
 #[derive(Deserialize)]
@@ -55,13 +56,18 @@ pub fn router(
     Router::new()
         .route("/blocks/{height}", get(block))
         .route("/genesis.json", get(genesis_file))
-        .with_state(Blocks { chain, heads, genesis, reads: Arc::new(Semaphore::new(READS)) })
+        .with_state(Blocks { chain, heads, genesis, reads: Arc::new(Quota::threads(READS)) })
 }
 
 async fn genesis_file(State(blocks): State<Blocks>) -> Response {
     let Some(read) = blocks.genesis else { return StatusCode::NOT_FOUND.into_response() };
-    let _read = blocks.reads.acquire().await;
-    match tokio::task::spawn_blocking(move || read()).await.unwrap_or_else(|it| Err(it.into())) {
+    let permit = blocks.reads.acquire().await;
+    // The read continues if the client disconnects, so the read itself holds the permit.
+    let read = move || {
+        let _permit = permit;
+        read()
+    };
+    match tokio::task::spawn_blocking(read).await.unwrap_or_else(|it| Err(it.into())) {
         Ok(text) => ([(header::CONTENT_TYPE, "application/json")], text).into_response(),
         Err(error) => {
             warn!(%error, "cannot read the genesis file to serve it");

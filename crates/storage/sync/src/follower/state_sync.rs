@@ -14,6 +14,7 @@ use ande_execution::{
     EvmReader,
     state::{StateError, StateExport, StateWant},
 };
+use ande_net::http_server::Quota;
 use axum::{
     Json, Router,
     extract::{Path, State},
@@ -23,7 +24,6 @@ use axum::{
 };
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
-use tokio::sync::Semaphore;
 use tracing::warn;
 
 /// Maximum number of states that are pinned for state sync at the same time.
@@ -61,7 +61,7 @@ struct PinnedState {
 struct States {
     evm: EvmReader,
     pinned: Arc<Mutex<Vec<PinnedState>>>,
-    reads: Arc<Semaphore>,
+    reads: Arc<Quota>,
 }
 
 impl States {
@@ -97,7 +97,7 @@ impl States {
         &self,
         read: impl FnOnce() -> Result<T, StateError> + Send + 'static,
     ) -> Result<T, Response> {
-        let permit = Arc::clone(&self.reads).acquire_owned().await;
+        let permit = self.reads.acquire().await;
         // The read continues if the client disconnects, so the read itself holds the permit.
         let read = move || {
             let _permit = permit;
@@ -135,7 +135,7 @@ pub fn state_router(evm: EvmReader) -> Router {
     let states = States {
         evm,
         pinned: Arc::default(),
-        reads: Arc::new(Semaphore::new(MAX_CONCURRENT_READS)),
+        reads: Arc::new(Quota::threads(MAX_CONCURRENT_READS)),
     };
     Router::new()
         .route("/state", get(offer))

@@ -4,10 +4,11 @@ use std::{
     collections::HashMap,
     net::IpAddr,
     sync::{Arc, Weak},
+    time::Duration,
 };
 
 use parking_lot::Mutex;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, TryAcquireError};
 
 use super::caller::{Caller, keep_until_encoded};
 
@@ -16,7 +17,7 @@ use super::caller::{Caller, keep_until_encoded};
 /// A caller first waits for the share of its address, and only then for the total. The queue for the
 /// total therefore holds at most one share of each address, however much that address asks for.
 #[derive(Debug)]
-pub(crate) struct Quota {
+pub struct Quota {
     total: u32,
     all: Arc<Semaphore>,
     share: u32,
@@ -26,26 +27,27 @@ pub(crate) struct Quota {
 
 /// Units of a [`Quota`], which are free again when this is dropped.
 #[derive(Debug)]
-pub(crate) struct Permit {
+pub struct Permit {
     _all: Option<OwnedSemaphorePermit>,
     share: Option<OwnedSemaphorePermit>,
 }
 
 impl Permit {
-    /// Frees the units for other addresses now, and for this one when its response is encoded.
-    pub(crate) fn release_after_encoding(self) {
+    /// Frees the units for other addresses now, and for this one when the request waits again or ends.
+    /// A handler encodes its response before that, which can take longer than the read did.
+    pub fn release_after_encoding(self) {
         keep_until_encoded(self.share);
     }
 }
 
 impl Quota {
     /// Creates a quota of threads, at least one. An address gets half of them.
-    pub(crate) fn threads(total: usize) -> Self {
+    pub fn threads(total: usize) -> Self {
         Self::new(total.max(1), 2)
     }
 
     /// Creates a quota of something that a client can hold for long. An address gets a quarter.
-    pub(crate) fn places(total: usize) -> Self {
+    pub fn places(total: usize) -> Self {
         Self::new(total, 4)
     }
 
@@ -56,38 +58,62 @@ impl Quota {
     }
 
     /// Returns the number of units that are free for all callers together.
-    pub(crate) fn free(&self) -> usize {
+    pub fn free(&self) -> usize {
         self.all.available_permits()
     }
 
     /// Waits for one unit.
-    pub(crate) async fn acquire(&self) -> Permit {
+    pub async fn acquire(&self) -> Permit {
         self.acquire_many(1).await
     }
 
     /// Waits for `units`. A request for more than the share takes all of the share, and leaves at
     /// least one share of the total to others.
-    pub(crate) async fn acquire_many(&self, units: usize) -> Permit {
-        let units = u32::try_from(units).unwrap_or(u32::MAX);
-        let share = self.acquire_share(units).await;
-        Permit { _all: self.acquire_total(units).await, share }
+    pub async fn acquire_many(&self, units: usize) -> Permit {
+        let share = self.acquire_share(units).await.share;
+        Permit { share, ..self.acquire_total(units).await }
     }
 
     /// Takes `units` if they are free. A request for more than the share takes all of it.
-    pub(crate) fn try_acquire(&self, units: usize) -> Option<Permit> {
-        let units = u32::try_from(units).ok()?;
-        let share = self.own_share().map(|it| it.try_acquire_many_owned(units.min(self.share)));
-        let share = share.transpose().ok()?;
-        Some(Permit { _all: Some(self.all.clone().try_acquire_many_owned(units).ok()?), share })
+    pub fn try_acquire(&self, units: usize) -> Option<Permit> {
+        let share = self.try_acquire_share(units).ok()?;
+        let all = self.all.clone().try_acquire_many_owned(units.try_into().ok()?).ok()?;
+        Some(Permit { _all: Some(all), share })
     }
 
-    pub(super) async fn acquire_share(&self, units: u32) -> Option<OwnedSemaphorePermit> {
-        self.own_share()?.acquire_many_owned(units.min(self.share)).await.ok()
+    /// Takes `units` of the caller's share for one second, if they are free. This limits an address
+    /// to its share of a rate whose total the caller enforces.
+    pub fn try_charge_for_a_second(&self, units: usize) -> bool {
+        let Ok(share) = self.try_acquire_share(units) else { return false };
+        if share.is_some() {
+            tokio::spawn(async {
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                drop(share);
+            });
+        }
+        true
     }
 
-    pub(super) async fn acquire_total(&self, units: u32) -> Option<OwnedSemaphorePermit> {
-        let most = self.total.saturating_sub(self.share).max(1);
-        self.all.clone().acquire_many_owned(units.min(most)).await.ok()
+    /// The first step of [`acquire_many`](Self::acquire_many).
+    pub async fn acquire_share(&self, units: usize) -> Permit {
+        let share = match self.own_share() {
+            Some(share) => share.acquire_many_owned(at_most(self.share, units)).await.ok(),
+            None => None,
+        };
+        Permit { _all: None, share }
+    }
+
+    /// The second step of [`acquire_many`](Self::acquire_many).
+    pub async fn acquire_total(&self, units: usize) -> Permit {
+        let units = at_most(self.total.saturating_sub(self.share).max(1), units);
+        Permit { _all: self.all.clone().acquire_many_owned(units).await.ok(), share: None }
+    }
+
+    fn try_acquire_share(
+        &self,
+        units: usize,
+    ) -> Result<Option<OwnedSemaphorePermit>, TryAcquireError> {
+        self.own_share().map(|it| it.try_acquire_many_owned(at_most(self.share, units))).transpose()
     }
 
     fn own_share(&self) -> Option<Arc<Semaphore>> {
@@ -108,13 +134,17 @@ impl Quota {
     }
 }
 
+fn at_most(limit: u32, units: usize) -> u32 {
+    u32::try_from(units).map_or(limit, |units| units.min(limit))
+}
+
 #[cfg(test)]
-pub(super) mod tests {
+mod tests {
     use futures::{FutureExt as _, poll};
 
     use super::*;
 
-    pub(in crate::reads) fn caller(host: u32) -> Caller {
+    fn caller(host: u32) -> Caller {
         Caller(Some(std::net::Ipv4Addr::from(host).into()))
     }
 
@@ -139,6 +169,15 @@ pub(super) mod tests {
         let quota = Quota::places(8);
         let _greedy = caller(1).scope(quota.acquire_many(usize::MAX)).await;
         assert!(take(&quota, caller(1), 1).is_none() && take(&quota, caller(2), 2).is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_share_of_a_rate_is_free_again_after_a_second() {
+        let quota = Quota::places(8);
+        let charge = |host| caller(host).scope(async { quota.try_charge_for_a_second(2) });
+        assert_eq!([charge(1).await, charge(1).await, charge(2).await], [true, false, true]);
+        tokio::time::sleep(Duration::from_millis(1_001)).await;
+        assert!(charge(1).await);
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use std::{cell::Cell, future::poll_fn, net::IpAddr, pin::pin};
 
-use ande_net::http_server::Client;
 use tokio::sync::OwnedSemaphorePermit;
 
 tokio::task_local! {
@@ -18,22 +17,17 @@ struct Scope {
 /// The address that work is charged to. The node itself has none, and neither has a trusted proxy
 /// that names no client. Only the totals limit their work.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Caller(pub(super) Option<IpAddr>);
-
-impl From<&Client> for Caller {
-    fn from(client: &Client) -> Self {
-        Self(client.address())
-    }
-}
+pub struct Caller(pub Option<IpAddr>);
 
 impl Caller {
     /// Returns the caller of the enclosing [`scope`](Self::scope).
-    pub(crate) fn current() -> Self {
+    #[must_use]
+    pub fn current() -> Self {
         SCOPE.try_with(|scope| scope.caller).unwrap_or_default()
     }
 
     /// Runs `work`, and charges the quotas that it uses to this caller.
-    pub(crate) async fn scope<T>(self, work: impl Future<Output = T>) -> T {
+    pub async fn scope<T>(self, work: impl Future<Output = T>) -> T {
         let mut work = pin!(work);
         let work = poll_fn(|cx| {
             let poll = work.as_mut().poll(cx);
@@ -44,8 +38,7 @@ impl Caller {
     }
 }
 
-/// Keeps the share of a finished read until its call waits again or ends. The JSON-RPC library
-/// encodes the response before that, which can take longer than the read did.
+/// Keeps a share until the work of the enclosing scope waits again or ends.
 pub(super) fn keep_until_encoded(share: Option<OwnedSemaphorePermit>) {
     let _ = SCOPE.try_with(|scope| scope.kept.set(share));
 }
