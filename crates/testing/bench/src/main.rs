@@ -14,6 +14,8 @@
 //! | `large_state` | many accounts and slots |
 //! | `process`, `disk`, `steps`, `report` | CPU time and memory, disk space, times of blocks, tables |
 
+#![allow(clippy::disallowed_methods, reason = "this crate is not shipped")]
+
 mod command;
 mod compare;
 mod contracts;

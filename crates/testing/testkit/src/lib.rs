@@ -13,6 +13,8 @@
 //! | `height_watch` | Measure the longest time without a block |
 //! | `execution_client`, `monitoring`, `browser`, `programs`, `wrong_clock` | Run other software beside the cluster |
 
+#![allow(clippy::disallowed_methods, reason = "this crate is not shipped")]
+
 mod attesters;
 mod browser;
 mod certificate_check;

@@ -1,6 +1,6 @@
 //! The surface over real sockets and a real store.
 
-#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::disallowed_methods)]
 
 mod acceptances;
 mod ande;

@@ -1,5 +1,7 @@
 //! Clusters of real processes.
 
+#![allow(clippy::disallowed_methods, reason = "this crate is not shipped")]
+
 mod backups;
 mod bridge;
 mod celestia;
