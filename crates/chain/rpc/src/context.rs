@@ -58,8 +58,8 @@ pub(crate) struct Context {
     pub(crate) block_reads: Quota,
     /// Bounds the subscriptions of all clients.
     pub(crate) subscriptions: Quota,
-    /// Bounds the subscriptions that match logs or encode a notification at the same time.
-    pub(crate) notifying: Quota,
+    /// The async threads, on which requests and subscriptions take turns.
+    pub(crate) turns: Quota,
     /// Bounds the answers that wait for their clients.
     pub(crate) budget: AnswerBudget,
     /// What is served here.
@@ -112,7 +112,7 @@ impl Context {
             trie_rebuilds: ReadPool::new(1),
             block_reads: Quota::threads(blocks_at_once),
             subscriptions: Quota::places(limits.total_subscriptions),
-            notifying: Quota::threads(limits.heavy_reads),
+            turns: Quota::threads(limits.heavy_reads),
             budget: AnswerBudget::new(limits.unsent_bytes),
             namespaces,
             audience,

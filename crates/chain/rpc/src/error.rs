@@ -57,6 +57,9 @@ pub enum RpcError {
     /// The request exceeds a limit of this node.
     #[error("{0}")]
     TooLarge(String),
+    /// The response would certainly be larger than this limit in bytes.
+    #[error("{}", jsonrpsee::types::error::OVERSIZED_RESPONSE_MSG)]
+    ResponseTooBig(u32),
     /// An internal error. The node's log has the cause.
     #[error("{0}")]
     Internal(&'static str),
@@ -76,6 +79,7 @@ impl RpcError {
             Self::Unavailable(_) => error_codes::UNAVAILABLE,
             Self::Pruned(_) => error_codes::PRUNED,
             Self::TooLarge(_) => error_codes::LIMIT_EXCEEDED,
+            Self::ResponseTooBig(_) => jsonrpsee::types::error::OVERSIZED_RESPONSE_CODE,
             Self::Internal(_) => error_codes::INTERNAL,
         }
     }
@@ -86,6 +90,7 @@ impl RpcError {
         match self {
             Self::Reverted { data, .. } => Some(json!(data)),
             Self::NotYetIncluded { hash, .. } => Some(json!(hash)),
+            Self::ResponseTooBig(limit) => Some(json!(format!("Exceeded max limit of {limit}"))),
             _ => None,
         }
     }

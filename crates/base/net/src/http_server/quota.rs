@@ -3,7 +3,9 @@
 use std::{
     collections::HashMap,
     net::IpAddr,
+    pin::pin,
     sync::{Arc, Weak},
+    task::Poll,
     time::Duration,
 };
 
@@ -94,6 +96,21 @@ impl Quota {
         true
     }
 
+    /// Runs `work`, and takes one unit of the caller's share for each poll. The ready tasks of a busy
+    /// address then wait here for each other, and not in the runtime's queue ahead of other clients.
+    /// Calls must not be nested.
+    pub async fn in_turns<T>(&self, work: impl Future<Output = T>) -> T {
+        let mut work = pin!(work);
+        loop {
+            let turn = self.acquire_share(1).await;
+            if let Poll::Ready(output) = futures::poll!(work.as_mut()) {
+                return output;
+            }
+            drop(turn);
+            futures::pending!();
+        }
+    }
+
     /// The first step of [`acquire_many`](Self::acquire_many).
     pub async fn acquire_share(&self, units: usize) -> Permit {
         let share = match self.own_share() {
@@ -178,6 +195,18 @@ mod tests {
         assert_eq!([charge(1).await, charge(1).await, charge(2).await], [true, false, true]);
         tokio::time::sleep(Duration::from_millis(1_001)).await;
         assert!(charge(1).await);
+    }
+
+    #[tokio::test]
+    async fn work_needs_a_turn_to_run_and_holds_none_while_it_waits() {
+        let (quota, (wake, woken)) = (Quota::threads(2), tokio::sync::oneshot::channel());
+        let mut work = Box::pin(caller(1).scope(quota.in_turns(woken)));
+        assert!(poll!(&mut work).is_pending());
+        let turn = take(&quota, caller(1), 1).unwrap();
+        wake.send(7).unwrap();
+        assert!(poll!(&mut work).is_pending());
+        drop(turn);
+        assert_eq!(work.await, Ok(7));
     }
 
     #[test]

@@ -101,6 +101,7 @@ pub struct IndexedReceipts {
     stored: StoredReceipts,
     /// The offset of each receipt in the stored bytes, with the sums over the earlier ones.
     positions: Vec<(usize, Totals)>,
+    log_count: u64,
 }
 
 impl IndexedReceipts {
@@ -109,13 +110,20 @@ impl IndexedReceipts {
     /// # Errors
     /// The record is damaged.
     pub fn new(stored: StoredReceipts) -> Result<Self, ReadError> {
-        let (mut positions, mut offset) = (Vec::new(), 0);
-        for view in stored.iter() {
-            let view = view?;
-            positions.push((offset, view.before));
-            offset += view.size();
+        let (mut positions, mut totals) = (Vec::new(), Totals::default());
+        let mut rest = stored.receipts.as_ref();
+        while !rest.is_empty() {
+            positions.push((stored.receipts.len() - rest.len(), totals));
+            ReceiptView::read(stored.number, &mut rest, &mut totals)
+                .map_err(damaged(stored.number))?;
         }
-        Ok(Self { stored, positions })
+        Ok(Self { stored, positions, log_count: totals.logs })
+    }
+
+    /// Returns the number of logs in the block.
+    #[must_use]
+    pub const fn log_count(&self) -> u64 {
+        self.log_count
     }
 
     /// Returns the receipt of the transaction with this index.
@@ -299,6 +307,7 @@ mod tests {
                 prop_assert_eq!(view.has_logs(), !logs.is_empty());
                 first_log += logs.len() as u64;
             }
+            prop_assert_eq!(indexed.log_count(), first_log);
             for (selected, index) in stored.select([1, 4]).zip([1, 4]) {
                 let found = selected.and_then(|(_, view)| view.decode()).ok();
                 prop_assert_eq!(found.as_ref(), record.receipts.receipts.get(index));

@@ -16,6 +16,8 @@ use crate::{
 /// A stored receipt of more bytes is a heavy read, because its logs are hashed for its Bloom filter.
 /// A smaller one does not wait for a thread.
 const SMALL_RECEIPT_BYTES: usize = 16 << 10;
+/// No log is shorter in JSON.
+const MIN_LOG_JSON: u64 = 340;
 
 pub(crate) async fn get_transaction_receipt(
     context: Arc<Context>,
@@ -56,6 +58,10 @@ pub(crate) async fn get_block_receipts(
     let Some(height) = context.eth_height(args.block(0)?).await? else { return Ok(None) };
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
+    let limit = context.services.limits.answer_bytes;
+    if context.indexed_receipts(height.0).await?.log_count() * MIN_LOG_JSON > limit.into() {
+        return Err(RpcError::ResponseTooBig(limit));
+    }
     context
         .read_heavy(move |evm| {
             let receipts = all(&body, &*receipts_of(evm, height.0)?)?.into_iter();

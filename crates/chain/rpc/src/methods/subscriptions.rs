@@ -233,7 +233,7 @@ impl Client {
         &self,
         prepare: impl FnOnce() -> Result<Option<T>, Ended>,
     ) -> Result<(), Ended> {
-        let turn = self.context.notifying.acquire().await;
+        let turn = self.context.turns.acquire().await;
         let Some(message) = prepare()?.map(|it| serde_json::value::to_raw_value(&it)) else {
             return Ok(());
         };

@@ -3,6 +3,7 @@
 //! - **Shares.** Everything that clients compete for is a [`Quota`], of which one address gets a
 //!   part: half of the threads, and a quarter of the calls, filters and subscriptions. The address
 //!   travels with the call as its [`Caller`], so a method cannot forget to charge it.
+//!   Even parsing and small reads [take turns](Quota::in_turns) on the async threads.
 //! - **Cancellation.** A call is dropped at its timeout or when its client disconnects. A read that
 //!   waits in a [`ReadPool`] then never starts, and a running one ends before its next EVM
 //!   execution. It holds its share until it ends.

@@ -48,10 +48,10 @@ where
         } else if let Some(limit) = client.exceeded_limit() {
             reject(&self.context, limit)
         } else if path == RPC_PATH {
-            self.on_client_threads(self.rpc.clone().oneshot(request)).await
+            self.on_client_threads(client, self.rpc.clone().oneshot(request)).await
         } else {
             let (routes, context) = (self.routes.clone(), self.context.clone());
-            self.on_client_threads(route(routes, context, request, client.clone())).await
+            self.on_client_threads(client, route(routes, context, request, client.clone())).await
         };
         response_headers::add(&self.context, &mut response);
         response
@@ -61,8 +61,11 @@ where
 impl<R> Front<R> {
     async fn on_client_threads(
         &self,
+        client: &Client,
         work: impl Future<Output = Result<Response, !>> + Send + 'static,
     ) -> Response {
+        let context = self.context.clone();
+        let work = client.caller().scope(async move { context.turns.in_turns(work).await });
         match AbortOnDropHandle::new(self.clients.spawn(work)).await {
             Ok(Ok(response)) => response,
             Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
@@ -77,7 +80,7 @@ async fn route(
     request: Request,
     client: Client,
 ) -> Result<Response, !> {
-    let (parts, body) = client.caller().scope(routes.oneshot(request)).await?.into_parts();
+    let (parts, body) = routes.oneshot(request).await?.into_parts();
     let Ok(body) = axum::body::to_bytes(body, usize::MAX).await else {
         return Ok(StatusCode::INTERNAL_SERVER_ERROR.into_response());
     };

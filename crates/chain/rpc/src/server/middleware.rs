@@ -3,7 +3,10 @@
 use std::{borrow::Cow, future::Future, sync::Arc};
 
 use ande_net::http_server::{Client, Room, Shed, Unsent};
-use futures::stream::{FuturesOrdered, StreamExt as _};
+use futures::{
+    future::Either,
+    stream::{FuturesOrdered, StreamExt as _},
+};
 use jsonrpsee::{
     core::middleware::{Batch, BatchEntry, BatchEntryErr, Notification, RpcServiceT},
     server::{BatchResponseBuilder, MethodResponse},
@@ -75,7 +78,7 @@ where
 
     fn call<'a>(&self, request: Request<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        self.client.caller().scope(async move {
+        self.for_client(async move {
             let forbidden = this.all.forbids(&request.method);
             let lacks_token = this.lacks_token(&request.method);
             let room = this.room();
@@ -91,7 +94,7 @@ where
 
     fn batch<'a>(&self, batch: Batch<'a>) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        self.client.caller().scope(async move {
+        self.for_client(async move {
             let room = this.room();
             if let Some(batch) = TransactionBatch::detect(&batch, &this.all, &this.own) {
                 return this.queued(this.transactions(batch, &room).await, room);
@@ -105,10 +108,25 @@ where
         notification: Notification<'a>,
     ) -> impl Future<Output = MethodResponse> + Send + 'a {
         let this = self.clone();
-        self.client.caller().scope(async move {
+        self.for_client(async move {
             this.without_id(notification).await;
             MethodResponse::notification()
         })
+    }
+}
+
+impl<S> CallMiddleware<S> {
+    /// Charges the work on a WebSocket message to its client. The library runs each message in a task
+    /// of its own, whereas the [front](super::front) has already done this for an HTTP request.
+    fn for_client<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<S, F> {
+        if self.socket.is_none() {
+            return Either::Left(work);
+        }
+        let all = self.all.clone();
+        let work = Box::pin(work);
+        Either::Right(
+            self.client.caller().scope(async move { all.context.turns.in_turns(work).await }),
+        )
     }
 }
 
