@@ -232,6 +232,7 @@ pub(crate) fn read_error(number: u64, error: StateError) -> ReadError {
         StateError::NotProvable { oldest, head, .. } => {
             ReadError::NotProvable { number, oldest, head }
         }
+        StateError::Cancelled => ReadError::Cancelled,
         StateError::NoReceipts { oldest, .. } => ReadError::NoRecord { number, oldest },
         error => ReadError::State(error.to_string()),
     }

@@ -120,8 +120,9 @@ impl EvmReader {
         slots: &[B256],
     ) -> Result<EIP1186AccountProofResponse, ReadError> {
         self.chain.check_known(at)?;
-        let proof =
-            self.chain.store.proof(at, address, slots).map_err(|error| read_error(at, error))?;
+        let is_cancelled = || self.cancellation.check().is_err();
+        let proof = self.chain.store.proof_unless(&is_cancelled, at, address, slots);
+        let proof = proof.map_err(|error| read_error(at, error))?;
         let account = proof.account.unwrap_or_default();
         Ok(EIP1186AccountProofResponse {
             address,

@@ -59,7 +59,8 @@ impl EvmReader {
         let changes = state.changes();
 
         let Reads { keys, codes, oldest_header } = recorder.reads.take();
-        let nodes = self.chain.store.witness(parent, &keys, &changes);
+        let is_cancelled = || self.cancellation.check().is_err();
+        let nodes = self.chain.store.witness(&is_cancelled, parent, &keys, &changes);
         let header = |number| Ok(alloy_rlp::encode(&*self.chain.header(number)?).into());
         Ok(Witness {
             state: nodes.map_err(|error| read_error(parent, error))?,

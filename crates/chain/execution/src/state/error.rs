@@ -134,6 +134,9 @@ pub enum StateError {
         /// Newest block.
         head: u64,
     },
+    /// The caller no longer needs the result.
+    #[error("the read was cancelled")]
+    Cancelled,
     /// The receipts of the block are no longer kept.
     #[error("the receipts of block {number} are pruned, the oldest kept are of block {oldest}")]
     NoReceipts {

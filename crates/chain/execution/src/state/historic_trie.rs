@@ -27,6 +27,13 @@ use super::{
 const CHANGES_IN_MEMORY: usize = 1_024;
 const LAST_KEY: B256 = B256::repeat_byte(0xff);
 
+/// Returns whether the caller no longer needs the result. A rollback can take many seconds.
+pub(super) type IsCancelled<'a> = &'a dyn Fn() -> bool;
+
+pub(super) fn check(is_cancelled: IsCancelled<'_>) -> Result<(), StateError> {
+    if is_cancelled() { Err(StateError::Cancelled) } else { Ok(()) }
+}
+
 /// Accounts with some of their slots, by the hashes that are their keys in the trie.
 #[derive(Clone, Debug, Default)]
 pub struct AccessedKeys(pub(super) BTreeMap<B256, BTreeSet<B256>>);
@@ -51,9 +58,11 @@ impl AccessedKeys {
         to: u64,
         from: u64,
         limit: usize,
+        is_cancelled: IsCancelled<'_>,
     ) -> Result<Self, StateError> {
         let (mut changed, mut slots) = (Self::default(), 0);
         for block in (to + 1..=from).rev() {
+            check(is_cancelled)?;
             let key = block.to_be_bytes();
             let keys = view.read(Table::Changes, &key, ChangedKeys::get)?;
             let keys = keys.ok_or_else(|| missing(Table::Changes, &key))?;
@@ -76,12 +85,14 @@ impl AccessedKeys {
 /// these paths can be read from it.
 ///
 /// # Errors
-/// The block is pruned, more than `limit` keys have changed since, or the database is damaged.
+/// The block is pruned, more than `limit` keys have changed since, the database is damaged, or the
+/// caller has cancelled.
 pub(super) fn roll_back(
     view: DiskView,
     number: u64,
     wanted: &AccessedKeys,
     limit: usize,
+    is_cancelled: IsCancelled<'_>,
 ) -> Result<World, StateError> {
     let oldest = view.oldest()?;
     if number < oldest {
@@ -89,12 +100,13 @@ pub(super) fn roll_back(
     }
     let head = view.head()?.ok_or_else(|| missing(Table::Meta, HEAD))?.number;
     let meta = view.block(number)?.ok_or(StateError::Unknown { number, head })?;
-    let changed = AccessedKeys::changed(&view, number, head, limit)?;
+    let changed = AccessedKeys::changed(&view, number, head, limit, is_cancelled)?;
     let mut accounts = Trie::<AccountLeaf>::stored(view.root()?);
     let stored = Stored::from(Arc::new(view));
     let (view, wanted_accounts) = (stored.view()?, wanted.0.keys().copied().collect());
     let no_slots = BTreeSet::new();
     for (done, (key, slots)) in changed.0.iter().enumerate() {
+        check(is_cancelled)?;
         if done % CHANGES_IN_MEMORY == 0 {
             summarize(&mut accounts, key, &wanted_accounts);
         }
@@ -109,6 +121,7 @@ pub(super) fn roll_back(
         };
         let (source, wanted_slots) = (stored.slots(key), wanted.0.get(key).unwrap_or(&no_slots));
         for (done, slot) in slots.iter().enumerate() {
+            check(is_cancelled)?;
             if done % CHANGES_IN_MEMORY == 0 {
                 summarize(&mut storage, slot, wanted_slots);
             }

@@ -7,6 +7,7 @@ use alloy_trie::EMPTY_ROOT_HASH;
 
 use super::{
     Account, StateError,
+    historic_trie::{IsCancelled, check},
     node::Subtrie,
     subtries::{Prefix, Source},
     trie::Trie,
@@ -72,6 +73,7 @@ pub(super) fn prove(
     world: &World,
     address: Address,
     slots: &[B256],
+    is_cancelled: IsCancelled<'_>,
 ) -> Result<AccountProof, StateError> {
     let key = keccak256(address);
     let (leaf, proof) = world.accounts().prove(world.tables(), &key)?;
@@ -79,6 +81,7 @@ pub(super) fn prove(
     let source =
         CachedBranches { source: world.tables().slots(&key), branches: RefCell::default() };
     let prove_slot = |slot: &B256| {
+        check(is_cancelled)?;
         let hashed = keccak256(slot);
         let proven = storage.map(|trie| trie.prove(&source, &hashed));
         let (value, proof) = proven.transpose()?.unwrap_or_default();

@@ -21,7 +21,7 @@ use super::{
     delta::AccountDelta,
     disk::{Disk, GENESIS, HEAD, OLDEST, missing},
     eviction::Eviction,
-    historic_trie::{AccessedKeys, roll_back},
+    historic_trie::{AccessedKeys, IsCancelled, roll_back},
     proof::prove,
     rewind::rewind,
     shared::{Chain, Recent, Shared},
@@ -301,12 +301,24 @@ impl StateStore {
         address: Address,
         slots: &[B256],
     ) -> Result<AccountProof, StateError> {
+        self.proof_unless(&|| false, number, address, slots)
+    }
+
+    /// Like [`proof`](Self::proof), but fails with [`StateError::Cancelled`] soon after `is_cancelled`
+    /// returns true.
+    pub(crate) fn proof_unless(
+        &self,
+        is_cancelled: IsCancelled<'_>,
+        number: u64,
+        address: Address,
+        slots: &[B256],
+    ) -> Result<AccountProof, StateError> {
         let mut keys = AccessedKeys::default();
         keys.add_account(address);
         for slot in slots {
             keys.add_slot(address, *slot);
         }
-        prove(&self.provable(number, &keys)?, address, slots)
+        prove(&self.provable(number, &keys, is_cancelled)?, address, slots, is_cancelled)
     }
 
     /// Returns the trie nodes of the state after a block that are needed to read `keys` and to
@@ -314,17 +326,23 @@ impl StateStore {
     ///
     /// # Errors
     /// As [`proof`](Self::proof).
-    pub fn witness(
+    pub(crate) fn witness(
         &self,
+        is_cancelled: IsCancelled<'_>,
         number: u64,
         keys: &AccessedKeys,
         changes: &BlockChanges,
     ) -> Result<Vec<Bytes>, StateError> {
-        witness::nodes(&self.provable(number, keys)?, keys, changes)
+        witness::nodes(&self.provable(number, keys, is_cancelled)?, keys, changes)
     }
 
     /// Returns a state in which at least `keys` can be proven.
-    fn provable(&self, number: u64, keys: &AccessedKeys) -> Result<World, StateError> {
+    fn provable(
+        &self,
+        number: u64,
+        keys: &AccessedKeys,
+        is_cancelled: IsCancelled<'_>,
+    ) -> Result<World, StateError> {
         let shared = &self.inner.shared;
         let head = self.newest()?.meta.number;
         if number > head {
@@ -337,7 +355,7 @@ impl StateStore {
         let is_kept = number >= shared.kept_from.load(Ordering::Relaxed)
             || head - number < self.inner.options.recent as u64;
         let limit = if is_kept { MAX_KEYS_SINCE_FINALIZED } else { MAX_ROLLED_BACK_KEYS };
-        recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit), Ok)
+        recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit, is_cancelled), Ok)
     }
 
     /// Returns the blocks for which the store has data.

@@ -1,7 +1,7 @@
 //! What a node no longer keeps is said to be pruned, and not to be nothing.
 
 use alloy_primitives::keccak256;
-use ande_execution::state::StateOptions;
+use ande_execution::{ReadError, state::StateOptions};
 use ande_primitives::Height;
 use serde_json::json;
 
@@ -52,6 +52,9 @@ async fn pruned_receipts_proofs_and_states_are_named_with_what_is_kept() {
                 kept is 77";
     assert_eq!((&error["code"], &error["message"]), (&json!(-32000), &json!(text)));
     // Only the tries of blocks 79 and 80 are in memory.
+    let (cancelled, _) = node.evm.as_ref().unwrap().reader().cancellable();
+    assert!(matches!(cancelled.proof(77, LOGGER, &[]), Err(ReadError::Cancelled)));
+    assert!(matches!(cancelled.proof(80, LOGGER, &[new]), Err(ReadError::Cancelled)));
     let proof = node.call("eth_getProof", json!([LOGGER, [], "0x4d"])).await.unwrap();
     let block = node.call("eth_getBlockByNumber", json!(["0x4d", false])).await.unwrap();
     let root: alloy_primitives::Bytes =
