@@ -35,10 +35,13 @@ impl GossipHorizon {
         self.block = block.max(self.block / 2);
     }
 
-    /// Whether the next blocks reach a pooled transaction.
+    /// Whether the next blocks reach a pooled transaction. A block's time reserve may take any
+    /// sender's next transaction, whatever its tip.
     pub(crate) fn covers(&self, pool: &Pool, hash: &B256) -> bool {
-        self.horizon
-            .is_none_or(|horizon| pool.gossip_priority(hash).is_some_and(|own| own >= horizon))
+        self.horizon.is_none_or(|horizon| {
+            pool.gossip_priority(hash).is_some_and(|own| own >= horizon)
+                || pool.is_next(hash) && pool.get(hash).is_some_and(|it| pool.pays_enough()(&it))
+        })
     }
 
     /// Keeps in mind to pass a transaction on later.
@@ -84,7 +87,7 @@ mod tests {
     use ande_txpool::{PoolLimits, PooledTransaction, UnknownAccounts};
 
     use super::*;
-    use crate::network::test_support::transaction;
+    use crate::network::test_support::{transaction, with_tip};
 
     /// Three transactions of one sender, and the pool that holds them.
     fn backlog() -> (Pool, [PooledTransaction; 3]) {
@@ -113,6 +116,17 @@ mod tests {
         pool.remove_included(&[second.hash(), third.hash()]);
         assert!(horizon.advance(&pool, 1, |_| true).is_empty());
         assert!(horizon.postponed.is_empty(), "what is gone is forgotten");
+    }
+
+    #[test]
+    fn a_backlog_with_a_higher_tip_does_not_hold_back_a_senders_next_transaction() {
+        let (mut pool, own) = backlog();
+        for nonce in 0..3 {
+            pool.insert(with_tip(1, nonce, 1), Duration::ZERO).unwrap();
+        }
+        let mut horizon = GossipHorizon::default();
+        horizon.advance(&pool, 2, |_| true);
+        assert_eq!(own.map(|it| horizon.covers(&pool, &it.hash())), [true, false, false]);
     }
 
     #[test]

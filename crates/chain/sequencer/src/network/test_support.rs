@@ -9,11 +9,18 @@ use ande_txpool::{PooledTransaction, UnrecoveredTransaction};
 
 /// Returns a transaction that is attributed to `sender`, regardless of its signature.
 pub(crate) fn transaction(sender: u8, nonce: u64) -> PooledTransaction {
+    with_tip(sender, nonce, 0)
+}
+
+/// Like [`transaction`], with a tip in wei.
+pub(crate) fn with_tip(sender: u8, nonce: u64, tip: u128) -> PooledTransaction {
     let signature = Signature::new(U256::from(sender) + U256::ONE, U256::ONE, false);
     let tx = TxEip1559 {
         chain_id: 1,
         nonce,
         gas_limit: 60_000,
+        max_fee_per_gas: tip,
+        max_priority_fee_per_gas: tip,
         to: Address::ZERO.into(),
         ..Default::default()
     };
