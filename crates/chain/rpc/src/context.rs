@@ -29,7 +29,7 @@ use crate::{
 const SUCCESSOR_GRACE: Duration = Duration::from_secs(10);
 
 /// Memory of the cache of blocks, and of the cache of their receipts.
-const CACHE_BYTES: usize = 32 << 20;
+pub(crate) const CACHE_BYTES: usize = 32 << 20;
 
 /// The readers of a listener's responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

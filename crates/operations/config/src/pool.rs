@@ -7,8 +7,6 @@ use serde::{Deserialize, Serialize};
 
 use super::checker::{Checker, whole_millis};
 
-/// Memory overhead of a pooled transaction, rounded up: its decoded form and its index entries.
-const OVERHEAD_BYTES: u64 = 1 << 10;
 /// The mempool may use `1 / POOL_SHARE` of the machine's memory.
 const POOL_SHARE: u64 = 2;
 
@@ -82,8 +80,8 @@ impl Checker {
         let max_transactions =
             self.count("pool.max_transactions", raw.max_transactions, 1, 10_000_000);
         let max_bytes = self.count("pool.max_bytes", raw.max_bytes, MAX_TRANSACTION_BYTES, 1 << 34);
-        let memory = (raw.max_bytes as u64)
-            .saturating_add((raw.max_transactions as u64).saturating_mul(OVERHEAD_BYTES));
+        let memory =
+            PoolLimits { max_transactions, max_bytes, ..PoolLimits::default() }.memory() as u64;
         self.memory("pool.max_bytes and pool.max_transactions", memory, POOL_SHARE);
         let max_per_sender = self.count("pool.max_per_sender", raw.max_per_sender, 1, 1_000_000);
         self.not_above(

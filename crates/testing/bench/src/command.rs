@@ -5,7 +5,10 @@ use std::{process::ExitCode, time::Instant};
 use clap::Parser as _;
 use eyre::Result;
 
-use crate::{compare, contracts, data, failover, options::Options, overload, sets, soak, states};
+use crate::{
+    compare, contracts, data, failover, options::Options, overload, sets, slow_senders, soak,
+    states, worst_cases,
+};
 
 /// Parses the command line, measures, and returns the exit code.
 pub(crate) fn main() -> ExitCode {
@@ -41,9 +44,11 @@ async fn run(options: &Options) -> Result<()> {
     } else if !options.sets.is_empty() {
         sets::run(options, dir.path(), &say).await
     } else if options.worst_cases.worst_cases {
-        crate::worst_cases::run(options, dir.path(), &say).await
+        worst_cases::run(options, dir.path(), &say).await
     } else if options.data {
         data::run(options, dir.path(), &say).await
+    } else if let Some(seconds) = options.slow_senders {
+        slow_senders::run(options, seconds, dir.path(), &say).await
     } else if options.overload {
         overload::run(options, dir.path(), &say).await
     } else if options.start {

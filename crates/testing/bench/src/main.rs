@@ -5,7 +5,7 @@
 //! |---|---|
 //! | `options`, `command` | the command line, and which measurement it asks for |
 //! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
-//! | `compare`, `soak`, `overload`, `states`, `failover`, `data`, `sets` | the other measurements |
+//! | `compare`, `soak`, `overload`, `slow_senders`, `states`, `failover`, `data`, `sets` | the other measurements |
 //! | `worst_cases` | the cost of the worst request for every RPC method |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive`, `pacing` | sends transactions and watches until they are in blocks |
@@ -33,6 +33,7 @@ mod process;
 mod report;
 mod sets;
 mod signed;
+mod slow_senders;
 mod soak;
 mod states;
 mod steps;

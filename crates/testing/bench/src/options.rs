@@ -112,6 +112,10 @@ pub(crate) struct Options {
     /// Run only the validator set benchmark: the cost of a block per validator, for these set sizes.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u16).range(4..=256), conflicts_with_all = ["start", "soak", "overload", "failover", "data"])]
     pub(crate) sets: Vec<u16>,
+    /// Run only the slow sender benchmark: wallets beside a sender that spends the chain's time in
+    /// each precompile for this many seconds, with blocks of 200 ms and 2 s or of --block-time-ms.
+    #[arg(long, value_name = "SECONDS", num_args = 0..=1, default_missing_value = "6", value_parser = clap::value_parser!(u64).range(1..=3_600), conflicts_with_all = ["start", "soak", "overload", "failover", "data", "sets", "transfers", "loads"])]
+    pub(crate) slow_senders: Option<u64>,
     /// Accounts of the large state; it has twice as many slots.
     #[arg(long, default_value_t = 1_000_000)]
     pub(crate) accounts: usize,

@@ -16,7 +16,7 @@ use crate::http_server::{
 /// Concurrent HTTP/2 streams of all connections, beyond one for each connection.
 const EXTRA_STREAMS: usize = 1024;
 /// Bytes by which small responses, which are never rejected, may exceed the response budget.
-const SMALL_RESPONSE_BYTES: usize = 64 << 20;
+pub const SMALL_RESPONSE_BYTES: usize = 64 << 20;
 /// Timeout for a client that reads nothing of its responses, whatever the state of the budget.
 pub(crate) const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// Interval at which a waiting upload or response is checked against its deadlines.

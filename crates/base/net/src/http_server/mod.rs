@@ -36,6 +36,7 @@ mod streams;
 
 pub use budget::{Admitted, AnswerBudget, Room, Unsent};
 pub use caller::Caller;
+pub use capacity::SMALL_RESPONSE_BYTES;
 pub use client::Client;
 pub use hangup::Hangup;
 pub use ipnet::IpNet;

@@ -7,8 +7,6 @@ use ande_net::peer::PeerLimits;
 use ande_sequencer::Gossip;
 use ande_store::STORE_MEMORY;
 
-/// Allowance for the blocks that subscriptions have not read yet.
-const FEED_BYTES: usize = 64 << 20;
 /// Allowance for the log index: its block cache, its memtables and its newest blocks.
 const LOG_INDEX_BYTES: usize = 96 << 20;
 /// Allowance for the binary, thread stacks, SQLite, the KZG tables, and the caches of senders and of
@@ -27,10 +25,7 @@ pub(super) fn bound(config: &NodeConfig) -> usize {
     };
     let mempool = config.pool.memory() + Gossip::MEMORY;
     let peers = ENGINE_MEMORY + PeerLimits::default().body_bytes;
-    let limits = &config.rpc.limits;
-    // Requests count twice: as text, and as parsed parameters.
-    let rpc = 2 * limits.request_bytes + limits.unsent_bytes + FEED_BYTES;
-    execution + STORE_MEMORY + mempool + peers + rpc + PROGRAM_BYTES
+    execution + STORE_MEMORY + mempool + peers + config.rpc.limits.memory() + PROGRAM_BYTES
 }
 
 #[cfg(test)]

@@ -83,6 +83,9 @@ pub(crate) struct Feed {
 }
 
 impl Feed {
+    /// The memory of the blocks that listeners may still read, in bytes.
+    pub(crate) const MEMORY: usize = BLOCK_BYTES + LOG_BYTES;
+
     /// Tells of the blocks after `start`.
     pub(crate) fn after(start: Height) -> Self {
         let (blocks, logs) = (Channel::new(BLOCK_BYTES), Channel::new(LOG_BYTES));

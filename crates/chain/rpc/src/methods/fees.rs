@@ -8,7 +8,7 @@ use alloy::{
     rpc::types::FeeHistory,
 };
 use alloy_primitives::{U64, U256};
-use ande_execution::BlockReceipts;
+use ande_execution::IndexedReceipts;
 use ande_primitives::Height;
 
 use super::{
@@ -47,21 +47,21 @@ async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {
     }
     let _block = context.block_reads.acquire().await;
     let body = context.body(Height(number)).await?.ok_or_else(RpcError::header_not_found)?;
-    let receipts = context.receipts(number).await?;
+    let receipts = context.indexed_receipts(number).await?;
     let paid = context.heavy_reads.run(move || tips(&body, &receipts)).await?;
     context.fees.paid.lock().put(number, paid.clone());
     Ok(paid)
 }
 
-fn tips(body: &Body, receipts: &BlockReceipts) -> Result<Arc<[Paid]>, RpcError> {
+fn tips(body: &Body, receipts: &IndexedReceipts) -> Result<Arc<[Paid]>, RpcError> {
     let base_fee = body.sealed.header.base_fee_per_gas.unwrap_or_default();
     let mut paid = body
         .transactions
         .iter()
-        .zip(&receipts.receipts)
-        .map(|(raw, executed)| {
+        .zip(receipts.iter())
+        .map(|(raw, receipt)| {
             let tip = envelope(raw)?.effective_tip_per_gas(base_fee).unwrap_or_default();
-            Ok(Paid { tip, gas: executed.gas_used })
+            Ok(Paid { tip, gas: receipt?.gas_used })
         })
         .collect::<Result<Vec<_>, RpcError>>()?;
     paid.sort_unstable();

@@ -33,10 +33,8 @@ const OFFER_PERIOD: Duration = Duration::from_secs(600);
 const OFFER_BLOCKS: u64 = 128;
 /// A pinned state is released after this time without a request.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(600);
-/// A state is pinned for at most this time, and only until the writes since then hold this much
-/// memory.
+/// Maximum time for which a state is pinned.
 const MAX_PIN_TIME: Duration = Duration::from_secs(6 * 3600);
-const MAX_PINNED_BYTES: u64 = 1 << 30;
 /// Interval between checks for expired states.
 const EXPIRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Maximum number of concurrent chunk reads, so that RPC clients are still served.
@@ -122,7 +120,7 @@ async fn expire_states(pinned: Arc<Mutex<Vec<PinnedState>>>) {
         pinned.retain(|pinned| {
             pinned.used.elapsed() < IDLE_TIMEOUT
                 && pinned.since.elapsed() < MAX_PIN_TIME
-                && pinned.export.held_bytes() < MAX_PINNED_BYTES
+                && pinned.export.held_bytes() < StateExport::MAX_HELD_BYTES
         });
         if pinned.is_empty() {
             return;
