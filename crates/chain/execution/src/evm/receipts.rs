@@ -45,6 +45,11 @@ pub struct BlockReceipts {
 }
 
 impl BlockReceipts {
+    /// See [`log_bytes`].
+    pub(super) fn log_bytes(&self) -> usize {
+        self.receipts.iter().map(|one| log_bytes(&one.receipt)).sum()
+    }
+
     /// See [`root_and_bloom`].
     pub(crate) fn root_and_bloom(&self) -> (B256, Bloom) {
         root_and_bloom(self.receipts.iter().map(|one| &one.receipt))
