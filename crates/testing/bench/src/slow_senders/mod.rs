@@ -20,9 +20,9 @@ use ande_deploy::{
     genesis::FUNDED_ACCOUNTS,
 };
 use ande_devnet::{ClusterConfig, Mode};
-use eyre::{Result, ensure};
+use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use self::{
     accounts::Accounts,
@@ -47,10 +47,9 @@ const WALLETS: usize = 124;
 const WALLET_GAS: [u64; 2] = [21_000, 200_000];
 const WALLET_INTERVAL: Duration = Duration::from_millis(100);
 /// The time for which the sender goes on after the last transfer, while transfers are pending.
-const GRACE: Duration = Duration::from_secs(20);
+const GRACE: Duration = Duration::from_secs(120);
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(25);
-const LOST_ROUNDS: &str = "ande_consensus_timeout_events_total";
 
 /// The results beside one sender.
 #[derive(Debug, Serialize)]
@@ -158,7 +157,7 @@ async fn phase(
     let mut watcher = Watcher::open(endpoints[0]).await?;
     let slow_call = (call.to, call.input.clone(), gas_limit);
     let transfer = |gas_limit| (Address::repeat_byte(0x77), Bytes::new(), gas_limit);
-    let lost_before = target.metric(LOST_ROUNDS).await?.unwrap_or_default();
+    let first_height = rpc.height().await? + 1;
     let first_price = fee(&rpc, "eth_gasPrice").await?;
     let (begun, mut sent, mut latencies, mut gas) = (Instant::now(), 0, Vec::new(), 0);
     while begun.elapsed() < time || !wallets.is_idle() && begun.elapsed() < time + GRACE {
@@ -206,11 +205,23 @@ async fn phase(
         sent,
         included: latencies.len(),
         p99_ms,
-        lost_rounds: target.metric(LOST_ROUNDS).await?.unwrap_or_default() - lost_before,
+        lost_rounds: lost_rounds(&rpc, first_height).await?,
         mgas_per_second: gas_per_second / 1e6,
         ether_per_hour: gas_per_second * 3_600.0 * idle_price as f64 / 1e18,
         price_rise,
     })
+}
+
+/// Counts the rounds that certified no block, from a height on. The nodes' metric also counts rounds
+/// that one node began while the others certified the round before, which cost no proposer anything.
+async fn lost_rounds(rpc: &Rpc, first_height: u64) -> Result<u64> {
+    let mut lost = 0;
+    for height in first_height..=rpc.height().await? {
+        let params = json!([format!("{height:#x}")]);
+        let certificate: Value = rpc.call("ande_getCertificate", params).await?;
+        lost += certificate["vote"]["round"].as_u64().wrap_err("the certificate has no round")?;
+    }
+    Ok(lost)
 }
 
 async fn fee(rpc: &Rpc, method: &str) -> Result<u128> {
