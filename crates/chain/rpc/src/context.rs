@@ -109,7 +109,7 @@ impl Context {
             sync_waits: Quota::places(limits.sync_waits),
             state_reads: ReadPool::new(limits.state_reads),
             heavy_reads: ReadPool::new(limits.heavy_reads),
-            trie_rebuilds: ReadPool::new(1),
+            trie_rebuilds: ReadPool::new(2),
             block_reads: Quota::threads(blocks_at_once),
             subscriptions: Quota::places(limits.total_subscriptions),
             turns: Quota::threads(limits.heavy_reads),

@@ -53,7 +53,7 @@ impl Context {
         self.heavy_reads.run(move || work(&evm)).await
     }
 
-    /// A read of the trie after block `number`. Tries that are not in memory are rebuilt one at a
+    /// A read of the trie after block `number`. Tries that are not in memory are rebuilt two at a
     /// time, which bounds their memory and leaves the other permits for heavy reads free.
     pub(crate) async fn read_trie<T, W>(&self, number: u64, work: W) -> Result<T, RpcError>
     where

@@ -256,19 +256,38 @@ impl Chain {
                 .await?;
             let header = payload.decode_header().map_err(unavailable)?;
             // A large turn leaves out the highest tips, so it does not show whether they are still slow.
-            if !reserved.is_large_turn {
-                let hashes = payload.transactions.hashes().iter();
-                let included = hashes.filter(|hash| reserved.hashes.contains(*hash)).count();
-                let built = Built {
-                    allowed,
-                    took: begun.elapsed(),
-                    gas_used: header.gas_used,
-                    reserved_gas: reserved.gas,
-                    has_all_reserved: included == reserved.hashes.len(),
-                };
-                *self.reserve_gas.lock() =
-                    reserve::next_gas(pace.reserve_gas, pace.reserve_time(), built);
+            if let Some(large) = reserved.large_turn {
+                if is_final || begun.elapsed() >= allowed / 2 {
+                    return Ok(payload);
+                }
+                // The large transaction was quick, so it need not take their place.
+                let pace = pace.with_quick(large);
+                let (ordered, reserved) = self.next_transactions(frame, ordered_at, pace, &passed);
+                let (fuller, _) = self
+                    .propose_in_order(
+                        frame,
+                        ordered.clone(),
+                        (&ordered, ordered_at),
+                        &reserved,
+                        pace,
+                    )
+                    .await?;
+                let has_large = |it: &Payload| it.transactions.hashes().contains(&large);
+                return Ok(if has_large(&payload) && !has_large(&fuller) {
+                    payload
+                } else {
+                    fuller
+                });
             }
+            let hashes = payload.transactions.hashes().iter();
+            let included = hashes.filter(|hash| reserved.hashes.contains(*hash)).count();
+            let built = Built {
+                ran_out_of_time: begun.elapsed() >= allowed,
+                reserved_gas: reserved.gas,
+                has_all_reserved: included == reserved.hashes.len(),
+            };
+            *self.reserve_gas.lock() =
+                reserve::next_gas(pace.reserve_gas, pace.reserve_time(), built);
             if is_final
                 || frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len()
                 || header.gas_used > header.gas_limit / 2

@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use alloy_primitives::map::B256Set;
+use alloy_primitives::{B256, map::B256Set};
 use ande_consensus_api::Turn;
 use ande_execution::TimeLimit;
 use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
@@ -99,6 +99,8 @@ pub(super) struct Pace {
     pub(super) bytes: usize,
     /// The compute gas of the block's [`reserve`](super::reserve), if it has one.
     pub(super) reserve_gas: Option<u64>,
+    /// A transaction above the size of the reserve that has proved quick for this block.
+    pub(super) quick: Option<B256>,
 }
 
 impl Pace {
@@ -116,6 +118,7 @@ impl Pace {
             gas: (turn.round >= CAUTIOUS_ROUND).then_some(QUICK_GAS),
             bytes: bytes.min(timely.limit),
             reserve_gas: None,
+            quick: None,
         }
     }
 
@@ -144,6 +147,11 @@ impl Pace {
     /// Gives the block a reserve of this compute gas, or none.
     pub(super) const fn with_reserve(self, reserve_gas: Option<u64>) -> Self {
         Self { reserve_gas, ..self }
+    }
+
+    /// Admits a large transaction to the reserve.
+    pub(super) const fn with_quick(self, hash: B256) -> Self {
+        Self { quick: Some(hash), ..self }
     }
 
     /// Returns the duration of a reserve: a quarter of the execution time that the timeout allows.

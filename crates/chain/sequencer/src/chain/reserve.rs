@@ -12,9 +12,6 @@ use std::time::Duration;
 
 use super::pace::LITTLE_GAS;
 
-/// A block that ends by time is slow if it has less gas than this per second of execution. A faster
-/// block of 200 ms fills half of 100 million gas, so that the base fee rises.
-const SLOW_GAS_PER_SECOND: f64 = 250e6;
 /// A rate that even the slowest precompile exceeds on a current CPU.
 const SAFE_GAS_PER_SECOND: f64 = 25e6;
 /// The reserve grows by this fraction with each block that needs it and has time for it.
@@ -23,11 +20,9 @@ const GROWTH: u64 = 8;
 /// The measurements of a block that this node has built.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Built {
-    /// The execution time outside the reserve.
-    pub(super) allowed: Duration,
-    /// The time that building took.
-    pub(super) took: Duration,
-    pub(super) gas_used: u64,
+    /// Whether the time outside the reserve ran out. The gas used says nothing: a sender can add
+    /// gas that takes no time.
+    pub(super) ran_out_of_time: bool,
     /// The compute gas of the transactions that were selected for the reserve.
     pub(super) reserved_gas: u64,
     /// Whether the block includes all of those transactions.
@@ -40,8 +35,6 @@ pub(super) struct Built {
 /// The gas grows while the reserved transactions are quick. If they are not, it falls at once to
 /// what fits into `time` at the slowest rate, and then by halves on a CPU that is slower still.
 pub(super) fn next_gas(gas: Option<u64>, time: Duration, built: Built) -> Option<u64> {
-    let is_slow = built.took >= built.allowed
-        && (built.gas_used as f64) < built.allowed.as_secs_f64() * SLOW_GAS_PER_SECOND;
     let safe = safe_gas(time);
     let next = match gas {
         None => safe,
@@ -49,7 +42,7 @@ pub(super) fn next_gas(gas: Option<u64>, time: Duration, built: Built) -> Option
         Some(gas) if built.reserved_gas >= gas / 2 => gas.saturating_add(gas / GROWTH),
         Some(gas) => gas,
     };
-    is_slow.then_some(next.max(LITTLE_GAS))
+    built.ran_out_of_time.then_some(next.max(LITTLE_GAS))
 }
 
 /// Returns the compute gas that fits into a reserve of this duration at the slowest rate. No single
@@ -63,20 +56,13 @@ mod tests {
     use super::*;
 
     const TIME: Duration = Duration::from_millis(200);
-    const SLOW: Built = Built {
-        allowed: Duration::from_millis(800),
-        took: Duration::from_millis(1_100),
-        gas_used: 2 << 24,
-        reserved_gas: 0,
-        has_all_reserved: true,
-    };
+    const SLOW: Built = Built { ran_out_of_time: true, reserved_gas: 0, has_all_reserved: true };
 
     #[test]
-    fn only_a_block_that_ends_by_time_with_little_gas_is_followed_by_a_reserve() {
+    fn only_a_block_that_ends_by_time_is_followed_by_a_reserve() {
         assert_eq!(next_gas(None, TIME, SLOW), Some(5_000_000));
-        for other in [Built { took: TIME, ..SLOW }, Built { gas_used: 200_000_000, ..SLOW }] {
-            assert_eq!([None, Some(5_000_000)].map(|gas| next_gas(gas, TIME, other)), [None; 2]);
-        }
+        let quick = Built { ran_out_of_time: false, ..SLOW };
+        assert_eq!([None, Some(5_000_000)].map(|gas| next_gas(gas, TIME, quick)), [None; 2]);
     }
 
     #[test]

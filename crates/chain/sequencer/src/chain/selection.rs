@@ -20,8 +20,8 @@ pub(super) struct Reserved {
     pub(super) hashes: B256Set,
     /// The compute gas of the reserved transactions.
     pub(super) gas: u64,
-    /// Whether the rest of the selection is one large transaction, and not the highest tips.
-    pub(super) is_large_turn: bool,
+    /// The large transaction that the selection has instead of the highest tips, if any.
+    pub(super) large_turn: Option<B256>,
 }
 
 impl Reserved {
@@ -64,8 +64,7 @@ impl Chain {
             };
             match pace.reserve_gas {
                 Some(gas) => {
-                    let largest = gas.min(safe_gas(pace.reserve_time()));
-                    self.select_with_reserve(frame.attributes.number, room, (gas, largest), wanted)
+                    self.select_with_reserve(frame.attributes.number, room, pace, gas, wanted)
                 }
                 None => (pool.best_for(room, wanted), Reserved::default()),
             }
@@ -85,42 +84,63 @@ impl Chain {
         (transactions, reserved)
     }
 
-    /// Selects up to `gas` of compute gas by waiting time, with at most `largest` in one transaction.
+    /// Selects up to `gas` of compute gas by waiting time, in transactions of a safe size.
     /// Selects the rest of the block by tip.
     fn select_with_reserve(
         &self,
         height: u64,
         room: BlockRoom,
-        (gas, largest): (u64, u64),
+        pace: Pace,
+        gas: u64,
         mut wanted: impl FnMut(&PooledTransaction) -> bool,
     ) -> (Vec<Arc<PooledTransaction>>, Reserved) {
         let (pool, mut left) = (&self.parts.pool, gas);
+        let largest = gas.min(safe_gas(pace.reserve_time()));
         let mut chosen = pool.longest_waiting(room.half(), |it| {
             let is_taken = it.compute_gas() <= left.min(largest) && wanted(it);
             left -= if is_taken { it.compute_gas() } else { 0 };
             is_taken
         });
-        let hashes: B256Set = chosen.iter().map(|it| it.hash()).collect();
-        let room = BlockRoom {
-            transactions: room.transactions - chosen.len(),
-            bytes: room.bytes - encoded_bytes(&chosen),
-            ..room
-        };
-        let mut rest = Vec::new();
+        let mut large_turn = None;
         if height.is_multiple_of(LARGE_TURN_INTERVAL) {
-            let one = BlockRoom { transactions: room.transactions.min(1), ..room };
-            rest = pool.longest_waiting(one, |it| {
+            let free = without(room, &chosen);
+            let one = BlockRoom { transactions: free.transactions.min(1), ..free };
+            let large = pool.longest_waiting(one, |it| {
                 it.compute_gas() > largest && it.gas_limit() <= room.gas && wanted(it)
             });
+            large_turn = large.first().map(|it| it.hash()).filter(|it| Some(*it) != pace.quick);
+            chosen.extend(large);
         }
-        let is_large_turn = !rest.is_empty();
-        if !is_large_turn {
-            rest = pool.best_for(room, |it| hashes.contains(&it.hash()) || wanted(it));
+        let hashes: B256Set =
+            chosen.iter().map(|it| it.hash()).filter(|it| Some(*it) != large_turn).collect();
+        if large_turn.is_none() {
+            // A replacement may have arrived since the reserve was selected.
+            let taken: HashSet<_> = chosen.iter().map(|it| (it.sender(), it.nonce())).collect();
+            let is_new = |it: &PooledTransaction| !taken.contains(&(it.sender(), it.nonce()));
+            let mut free = without(room, &chosen);
+            let rest = pool.best_for(room, |it| {
+                if !is_new(it) {
+                    return true;
+                }
+                let bytes = it.raw().length();
+                let is_taken = free.transactions > 0 && bytes <= free.bytes && wanted(it);
+                if is_taken {
+                    (free.transactions, free.bytes) = (free.transactions - 1, free.bytes - bytes);
+                }
+                is_taken
+            });
+            chosen.extend(rest.into_iter().filter(|it| is_new(it)));
         }
-        // A replacement may have arrived since the reserve was selected.
-        let taken: HashSet<_> = chosen.iter().map(|it| (it.sender(), it.nonce())).collect();
-        chosen.extend(rest.into_iter().filter(|it| !taken.contains(&(it.sender(), it.nonce()))));
-        (chosen, Reserved { hashes, gas: gas - left, is_large_turn })
+        (chosen, Reserved { hashes, gas: gas - left, large_turn })
+    }
+}
+
+/// Returns the room that `transactions` leave, except for gas, which the executor meters.
+fn without(room: BlockRoom, transactions: &[Arc<PooledTransaction>]) -> BlockRoom {
+    BlockRoom {
+        transactions: room.transactions.saturating_sub(transactions.len()),
+        bytes: room.bytes.saturating_sub(encoded_bytes(transactions)),
+        ..room
     }
 }
 
