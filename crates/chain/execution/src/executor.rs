@@ -69,13 +69,20 @@ pub struct BlockTerms {
     pub floor: Option<u128>,
 }
 
+/// Whether a block has used 90 % of its gas. Prices then rise, whatever else has limited the block.
+#[must_use]
+pub const fn is_full(header: &alloy_consensus::Header) -> bool {
+    header.gas_used >= header.gas_limit / 100 * 90
+}
+
 /// The time for which a proposer starts mempool transactions. Nothing interrupts a running one.
 #[derive(Clone, Debug, Default)]
 pub struct TimeLimit {
     /// The time in which any transaction may start.
     pub time: Duration,
     /// The further time in which the `reserved` transactions may start. It begins when `time` is up
-    /// and the running transaction has ended, so no slow transaction can use it up.
+    /// and the running transaction has ended, so no slow transaction can use it up. It also begins
+    /// when another transaction could fill the block with logs.
     pub reserve: Duration,
     /// The hashes of the transactions that may use the reserve.
     pub reserved: B256Set,

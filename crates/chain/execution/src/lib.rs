@@ -72,7 +72,7 @@ pub use evm::{
 };
 pub use executor::{
     Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,
-    PayloadStatus, Recovery, TimeLimit,
+    PayloadStatus, Recovery, TimeLimit, is_full,
 };
 pub use none::{DEFAULT_GAS_LIMIT, NoneExecutor, NoneGenesis};
 use payload::forced_included;

@@ -120,7 +120,7 @@ pub(crate) fn next_header(
 /// are forced: one that cannot be executed is left out on every node, whatever `unfit` says of the
 /// others.
 ///
-/// Once one of the others is in the block, `step` decides on each further one, given its hash and
+/// Once one of the others is in the block, `step` decides on each further one, given
 /// the [`log_bytes`] so far. In somebody else's block `step` also decides on the earlier ones, with
 /// 0 bytes, and anything but [`Step::Run`] ends in [`RunError::Stopped`].
 pub(crate) fn run(
@@ -128,7 +128,7 @@ pub(crate) fn run(
     candidates: &[&RecoveredTx],
     forced: usize,
     unfit: Unfit,
-    step: &mut dyn FnMut(&B256, usize) -> Step,
+    step: &mut dyn FnMut(&RecoveredTx, usize) -> Step,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state =
@@ -149,14 +149,14 @@ pub(crate) fn run(
     for (index, candidate) in candidates.iter().enumerate() {
         let has_other = included.last() >= Some(&forced);
         match unfit {
-            Unfit::LeaveOut if has_other => match step(&candidate.hash, logged) {
+            Unfit::LeaveOut if has_other => match step(candidate, logged) {
                 Step::Run => {}
                 Step::Skip => _ = passed.insert(candidate.tx.signer()),
                 Step::Stop => break,
             },
             Unfit::LeaveOut => {}
             Unfit::Refuse => {
-                if step(&candidate.hash, if has_other { logged } else { 0 }) != Step::Run {
+                if step(candidate, if has_other { logged } else { 0 }) != Step::Run {
                     return Err(RunError::Stopped);
                 }
             }

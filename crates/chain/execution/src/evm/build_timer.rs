@@ -2,10 +2,16 @@
 
 use std::time::Instant;
 
-use alloy_primitives::B256;
+use alloy_consensus::Transaction as _;
 
-use super::block::Step;
+use super::{block::Step, processor::MAX_LOG_BYTES, senders::RecoveredTx};
 use crate::TimeLimit;
+
+/// The bytes of logs that only reserved transactions may use. No transaction can follow
+/// [`MAX_LOG_BYTES`], so logs could otherwise crowd out the reserve.
+const RESERVED_LOG_BYTES: usize = MAX_LOG_BYTES / 8;
+/// The least gas for a byte of logs, rounded down. An empty log counts 80 bytes and costs 375 gas.
+const GAS_PER_LOG_BYTE: u64 = 4;
 
 /// Decides which transactions of a new block still start.
 pub(super) struct BuildTimer<'a> {
@@ -19,17 +25,23 @@ impl<'a> BuildTimer<'a> {
         Self { limit, begun: Instant::now(), reserve_begun: None }
     }
 
-    /// Returns the decision for the next transaction.
-    pub(super) fn step(&mut self, transaction: &B256) -> Step {
+    /// Returns the decision for the next transaction, after `logged` bytes of logs.
+    pub(super) fn step(&mut self, next: &RecoveredTx, logged: usize) -> Step {
         let TimeLimit { time, reserve, reserved } = self.limit;
-        if self.begun.elapsed() < *time {
-            Step::Run
-        } else if self.reserve_begun.get_or_insert_with(Instant::now).elapsed() >= *reserve {
-            Step::Stop
-        } else if reserved.contains(transaction) {
-            Step::Run
-        } else {
-            Step::Skip
+        let is_reserved = reserved.contains(&next.hash);
+        let most_logged = logged as u64 + next.tx.gas_limit() / GAS_PER_LOG_BYTE;
+        let endangers_reserve = !reserved.is_empty()
+            && !is_reserved
+            && most_logged > (MAX_LOG_BYTES - RESERVED_LOG_BYTES) as u64;
+        if endangers_reserve || self.begun.elapsed() >= *time {
+            self.reserve_begun.get_or_insert_with(Instant::now);
+        }
+        match self.reserve_begun {
+            _ if logged >= MAX_LOG_BYTES => Step::Stop,
+            None => Step::Run,
+            Some(begun) if begun.elapsed() >= *reserve => Step::Stop,
+            Some(_) if is_reserved => Step::Run,
+            Some(_) => Step::Skip,
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes, U256, map::B256Set};
+use alloy_primitives::{Bytes, U256, map::B256Set};
 use ande_primitives::Transactions;
 use ande_util::failpoint::{corrupts, failpoint_blocking};
 
@@ -30,7 +30,7 @@ use crate::{
 
 /// A block ends with the transaction whose logs bring it to so many bytes: a billion gas could make 120 MB of them. One that
 /// goes on gets no vote, and is taken if others certify it.
-const MAX_LOG_BYTES: usize = 8 << 20;
+pub(super) const MAX_LOG_BYTES: usize = 8 << 20;
 
 /// Most changed accounts that a log entry about a wrong root names.
 const MAX_LOGGED_ACCOUNTS: usize = 64;
@@ -83,9 +83,7 @@ impl BlockProcessor {
                 scope.spawn(|_| _ = offered.root());
             }
             let mut timer = BuildTimer::start(limit);
-            let mut step = |hash: &B256, logged| {
-                if logged < MAX_LOG_BYTES { timer.step(hash) } else { Step::Stop }
-            };
+            let mut step = |transaction: &RecoveredTx, logged| timer.step(transaction, logged);
             run(block.environment(), &fit, first, Unfit::LeaveOut, &mut step)
         });
         let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
@@ -257,7 +255,8 @@ impl BlockProcessor {
         let is_certified = forced.is_none();
         let goes_on = |logged| (is_certified || logged < MAX_LOG_BYTES) && !has_moved();
         let run = || {
-            let mut step = |_: &B256, logged| if goes_on(logged) { Step::Run } else { Step::Stop };
+            let mut step =
+                |_: &RecoveredTx, logged| if goes_on(logged) { Step::Run } else { Step::Stop };
             run(block.environment(), &all, first, Unfit::Refuse, &mut step)
         };
         let mut outcome = match run() {

@@ -59,6 +59,31 @@ async fn only_reserved_transactions_start_after_the_time_and_only_during_the_res
     }
 }
 
+#[tokio::test]
+async fn logs_do_not_crowd_out_reserved_transactions() {
+    let [proposer, node] = [(); 2].map(|()| Node::with(with_much_gas()));
+    // PUSH0 PUSH0 LOG0, until less than 30,000 gas is left: 3.3 MiB of logs.
+    let code = [&[0x5b][..], &hex!("5f5fa0").repeat(20), &hex!("620075305a115f5700")].concat();
+    let logger = |nonce| TxEip1559 {
+        gas_limit: 1 << 24,
+        to: TxKind::Create,
+        input: code.clone().into(),
+        ..tx(nonce)
+    };
+    let transfer = wallet(1).transfer(0, Address::repeat_byte(3), 1);
+    let all: Vec<_> =
+        (0..4).map(|it| wallet(0).raw(logger(it))).chain([transfer.clone()]).collect();
+    for is_reserved in [false, true] {
+        let reserved = is_reserved.then(|| keccak256(&transfer)).into_iter().collect();
+        let limit = TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved };
+        let (attributes, all) = (proposer.attributes().await, Transactions::from(all.clone()));
+        let building = proposer.executor.propose_within(limit, attributes, Vec::new(), all, None);
+        let built = building.await.unwrap();
+        assert_eq!(built.transactions.contains(&transfer), is_reserved);
+        assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
+    }
+}
+
 /// Tells that a block is about to be executed.
 #[derive(Default)]
 struct Begun(Notify);

@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use alloy::{
-    consensus::{Header, Transaction as _},
+    consensus::Transaction as _,
     eips::{eip1559::BaseFeeParams, eip7840::BlobParams},
     rpc::types::FeeHistory,
 };
 use alloy_primitives::{U64, U256};
-use ande_execution::IndexedReceipts;
+use ande_execution::{IndexedReceipts, is_full};
 use ande_primitives::Height;
 
 use super::{
@@ -37,8 +37,6 @@ const LOWEST_SAMPLE: u128 = 2;
 const PERCENTILE: usize = 60;
 /// Highest suggestion from samples in wei, as in geth. The floor is not limited.
 const MAX_TIP: u128 = 500_000_000_000;
-/// A block is full if it uses this percentage of its gas limit.
-const FULL_PERCENT: u64 = 90;
 
 /// What was paid in a block, ascending by tip.
 async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {
@@ -116,10 +114,6 @@ async fn sampled_block(
     }
     let paid = paid(context, number).await?;
     Ok(paid.iter().filter(|paid| paid.tip >= LOWEST_SAMPLE).copied().collect())
-}
-
-const fn is_full(header: &Header) -> bool {
-    header.gas_used >= header.gas_limit / 100 * FULL_PERCENT
 }
 
 fn percentile(samples: &mut [u128]) -> Option<u128> {

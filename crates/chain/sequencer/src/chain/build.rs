@@ -5,7 +5,7 @@ use std::time::Instant;
 use alloy_primitives::{B256, map::B256Set};
 use alloy_rlp::Encodable as _;
 use ande_consensus_api::{AppError, Candidate, Turn};
-use ande_execution::{Payload, TimeLimit};
+use ande_execution::{Payload, TimeLimit, is_full};
 use ande_primitives::{Block, Header, Round, Transactions, forks::Fork};
 use ande_util::{clock::now_ms, failpoint::failpoint};
 use scopeguard::ScopeGuard;
@@ -257,7 +257,7 @@ impl Chain {
             let header = payload.decode_header().map_err(unavailable)?;
             // A large turn leaves out the highest tips, so it does not show whether they are still slow.
             if let Some(large) = reserved.large_turn {
-                if is_final || begun.elapsed() >= allowed / 2 {
+                if is_final || begun.elapsed() >= allowed.min(pace.reserve_time()) / 2 {
                     return Ok(payload);
                 }
                 // The large transaction was quick, so it need not take their place.
@@ -281,15 +281,17 @@ impl Chain {
             }
             let hashes = payload.transactions.hashes().iter();
             let included = hashes.filter(|hash| reserved.hashes.contains(*hash)).count();
+            let has_all =
+                frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len();
             let built = Built {
-                ran_out_of_time: begun.elapsed() >= allowed,
+                ended_early: (begun.elapsed() >= allowed || !has_all) && !is_full(&header),
                 reserved_gas: reserved.gas,
                 has_all_reserved: included == reserved.hashes.len(),
             };
             *self.reserve_gas.lock() =
                 reserve::next_gas(pace.reserve_gas, pace.reserve_time(), built);
             if is_final
-                || frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len()
+                || has_all
                 || header.gas_used > header.gas_limit / 2
                 || payload.transactions.length() > self.room(pace) / 2
                 || Instant::now() >= until

@@ -250,6 +250,7 @@ mod tests {
             gas: None,
             bytes: FULL,
             reserve_gas: None,
+            quick: None,
         }
     }
 

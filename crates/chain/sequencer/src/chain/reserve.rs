@@ -20,9 +20,9 @@ const GROWTH: u64 = 8;
 /// The measurements of a block that this node has built.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Built {
-    /// Whether the time outside the reserve ran out. The gas used says nothing: a sender can add
-    /// gas that takes no time.
-    pub(super) ran_out_of_time: bool,
+    /// Whether the block ran out of time or left out selected transactions, for example because of
+    /// its logs, although it is not full.
+    pub(super) ended_early: bool,
     /// The compute gas of the transactions that were selected for the reserve.
     pub(super) reserved_gas: u64,
     /// Whether the block includes all of those transactions.
@@ -42,7 +42,7 @@ pub(super) fn next_gas(gas: Option<u64>, time: Duration, built: Built) -> Option
         Some(gas) if built.reserved_gas >= gas / 2 => gas.saturating_add(gas / GROWTH),
         Some(gas) => gas,
     };
-    built.ran_out_of_time.then_some(next.max(LITTLE_GAS))
+    built.ended_early.then_some(next.max(LITTLE_GAS))
 }
 
 /// Returns the compute gas that fits into a reserve of this duration at the slowest rate. No single
@@ -56,12 +56,12 @@ mod tests {
     use super::*;
 
     const TIME: Duration = Duration::from_millis(200);
-    const SLOW: Built = Built { ran_out_of_time: true, reserved_gas: 0, has_all_reserved: true };
+    const SLOW: Built = Built { ended_early: true, reserved_gas: 0, has_all_reserved: true };
 
     #[test]
-    fn only_a_block_that_ends_by_time_is_followed_by_a_reserve() {
+    fn only_a_block_that_ends_early_is_followed_by_a_reserve() {
         assert_eq!(next_gas(None, TIME, SLOW), Some(5_000_000));
-        let quick = Built { ran_out_of_time: false, ..SLOW };
+        let quick = Built { ended_early: false, ..SLOW };
         assert_eq!([None, Some(5_000_000)].map(|gas| next_gas(gas, TIME, quick)), [None; 2]);
     }
 
