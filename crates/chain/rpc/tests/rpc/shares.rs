@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alloy_primitives::{Address, TxKind, keccak256};
 use ande_rpc::{RpcApis, RpcLimits};
-use futures::{SinkExt as _, StreamExt as _};
+use futures::SinkExt as _;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 use tokio_tungstenite::{
@@ -109,7 +109,7 @@ async fn a_receipt_and_a_notification_behind_many_logs_have_their_index_in_the_b
     let (mut socket, _) = connect_async(format!("ws://{}", node.ws)).await.unwrap();
     let subscribe = call(1, "eth_subscribe", json!(["logs", { "address": LOGGER }]));
     socket.send(Message::text(subscribe.to_string())).await.unwrap();
-    socket.next().await.unwrap().unwrap();
+    assert!(next_answer(&mut socket).await["result"].is_string());
     // PUSH0 PUSH0 LOG0
     let noisy = |nonce| invoke(11, nonce, TxKind::Create, [0x5f, 0x5f, 0xa0].repeat(200).into(), 1);
     let quiet = log(12, 0, 1);
