@@ -120,8 +120,8 @@ pub(crate) fn next_header(
 /// are forced: one that cannot be executed is left out on every node, whatever `unfit` says of the
 /// others.
 ///
-/// Once one of the others is in the block, `step` decides on each further one, given
-/// the [`log_bytes`] so far. In somebody else's block `step` also decides on the earlier ones, with
+/// Once one of the others is in the block, `step` decides on each further one, given the
+/// [`log_bytes`] so far. In somebody else's block `step` also decides on the earlier ones, with
 /// 0 bytes, and anything but [`Step::Run`] ends in [`RunError::Stopped`].
 pub(crate) fn run(
     Environment { database, spec, header, fees }: Environment<'_>,

@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use alloy_consensus::Transaction as _;
+use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
 
 use super::{block::Step, processor::MAX_LOG_BYTES, senders::RecoveredTx};
 use crate::TimeLimit;
@@ -29,7 +30,10 @@ impl<'a> BuildTimer<'a> {
     pub(super) fn step(&mut self, next: &RecoveredTx, logged: usize) -> Step {
         let TimeLimit { time, reserve, reserved } = self.limit;
         let is_reserved = reserved.contains(&next.hash);
-        let most_logged = logged as u64 + next.tx.gas_limit() / GAS_PER_LOG_BYTE;
+        // An operator who admits larger transactions trusts their senders. With its whole gas limit,
+        // such a transaction would begin the reserve in every block, and never run.
+        let gas = next.tx.gas_limit().min(MAX_TX_GAS_LIMIT_OSAKA);
+        let most_logged = logged as u64 + gas / GAS_PER_LOG_BYTE;
         let endangers_reserve = !reserved.is_empty()
             && !is_reserved
             && most_logged > (MAX_LOG_BYTES - RESERVED_LOG_BYTES) as u64;

@@ -84,6 +84,19 @@ async fn logs_do_not_crowd_out_reserved_transactions() {
     }
 }
 
+#[tokio::test]
+async fn a_high_gas_limit_alone_does_not_begin_the_reserve() {
+    let proposer = Node::with(with_much_gas());
+    let sign = |(who, gas_limit)| wallet(who).raw(TxEip1559 { gas_limit, ..tx(0) });
+    let all = [(0, 100_000), (1, 1 << 26), (2, 100_000)].map(sign).to_vec();
+    let reserved = [keccak256(&all[2])].into_iter().collect();
+    let limit = TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved };
+    let attributes = proposer.attributes().await;
+    let building =
+        proposer.executor.propose_within(limit, attributes, Vec::new(), all.clone().into(), None);
+    assert_eq!(building.await.unwrap().transactions[..], all[..]);
+}
+
 /// Tells that a block is about to be executed.
 #[derive(Default)]
 struct Begun(Notify);

@@ -284,7 +284,8 @@ impl Chain {
             let has_all =
                 frame.rules.of_mempool(&payload.transactions, first).len() >= ordered.len();
             let built = Built {
-                ended_early: (begun.elapsed() >= allowed || !has_all) && !is_full(&header),
+                is_full: is_full(&header),
+                ended_early: begun.elapsed() >= allowed || !has_all,
                 reserved_gas: reserved.gas,
                 has_all_reserved: included == reserved.hashes.len(),
             };

@@ -20,8 +20,10 @@ const GROWTH: u64 = 8;
 /// The measurements of a block that this node has built.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Built {
+    /// Whether the block has used so much gas that prices rise.
+    pub(super) is_full: bool,
     /// Whether the block ran out of time or left out selected transactions, for example because of
-    /// its logs, although it is not full.
+    /// its logs.
     pub(super) ended_early: bool,
     /// The compute gas of the transactions that were selected for the reserve.
     pub(super) reserved_gas: u64,
@@ -35,6 +37,11 @@ pub(super) struct Built {
 /// The gas grows while the reserved transactions are quick. If they are not, it falls at once to
 /// what fits into `time` at the slowest rate, and then by halves on a CPU that is slower still.
 pub(super) fn next_gas(gas: Option<u64>, time: Duration, built: Built) -> Option<u64> {
+    // A full block neither starts nor ends the reserve. Otherwise a sender could alternate between
+    // slow blocks without a reserve and full blocks without gas for it, and prices would not rise.
+    if built.is_full {
+        return gas;
+    }
     let safe = safe_gas(time);
     let next = match gas {
         None => safe,
@@ -56,13 +63,21 @@ mod tests {
     use super::*;
 
     const TIME: Duration = Duration::from_millis(200);
-    const SLOW: Built = Built { ended_early: true, reserved_gas: 0, has_all_reserved: true };
+    const SLOW: Built = Built { is_full: false, ended_early: true, reserved_gas: 0, has_all_reserved: true };
 
     #[test]
     fn only_a_block_that_ends_early_is_followed_by_a_reserve() {
         assert_eq!(next_gas(None, TIME, SLOW), Some(5_000_000));
         let quick = Built { ended_early: false, ..SLOW };
         assert_eq!([None, Some(5_000_000)].map(|gas| next_gas(gas, TIME, quick)), [None; 2]);
+    }
+
+    #[test]
+    fn a_full_block_neither_starts_nor_ends_the_reserve() {
+        let full = Built { is_full: true, has_all_reserved: false, ..SLOW };
+        for gas in [None, Some(8_000_000)] {
+            assert_eq!(next_gas(gas, TIME, full), gas);
+        }
     }
 
     #[test]
