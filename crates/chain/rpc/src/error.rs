@@ -57,7 +57,7 @@ pub enum RpcError {
     /// The request exceeds a limit of this node.
     #[error("{0}")]
     TooLarge(String),
-    /// The response would certainly be larger than this limit in bytes.
+    /// The response would be larger than this limit in bytes.
     #[error("{}", jsonrpsee::types::error::OVERSIZED_RESPONSE_MSG)]
     ResponseTooBig(u32),
     /// An internal error. The node's log has the cause.

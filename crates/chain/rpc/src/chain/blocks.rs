@@ -37,7 +37,7 @@ pub(crate) struct Body {
 
 impl Body {
     /// Returns the memory that the block takes with the hashes of its transactions, in bytes.
-    fn size(&self) -> usize {
+    pub(crate) fn size(&self) -> usize {
         let one = |raw: &Bytes| raw.len() + size_of::<(Bytes, B256)>();
         size_of::<Sealed>() + self.transactions.iter().map(one).sum::<usize>()
     }
@@ -122,16 +122,11 @@ impl Context {
             let sealed = Sealed::new(self.genesis_hash, eth_header(&self.services.info.genesis)?);
             return Ok(Some(Body { sealed, transactions: Transactions::default() }));
         }
-        // An error of `None` says that the block is not stored, which the cache must not remember.
         let load = async {
-            let body = self.body_of(self.commit_at(height).await?.ok_or(None)?)?;
-            let size = body.size();
-            Ok((body, size))
+            let commit = self.commit_at(height).await?;
+            commit.map(|commit| self.body_of(commit)).transpose()
         };
-        match self.bodies.get(height.0, load).await {
-            Ok(body) => Ok(Some(body)),
-            Err(error) => Option::map_or(error, Ok(None), Err),
-        }
+        self.bodies.get(height.0, load).await
     }
 
     pub(crate) fn body_of(&self, commit: Commit) -> Result<Body, RpcError> {
@@ -245,7 +240,7 @@ pub(crate) fn eth_transaction(
 }
 
 /// Length of the block's RLP as Ethereum nodes report it.
-fn block_size(header: &EthHeader, transactions: &[Bytes]) -> usize {
+pub(crate) fn block_size(header: &EthHeader, transactions: &[Bytes]) -> usize {
     let list = |payload: usize| payload + alloy_rlp::length_of_length(payload);
     let bodies = transactions.iter().map(embedded_length).sum();
     let withdrawals = usize::from(header.withdrawals_root.is_some());

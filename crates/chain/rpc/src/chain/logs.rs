@@ -4,19 +4,21 @@ use std::ops::Deref;
 
 use alloy::rpc::types::{Filter, Log};
 use alloy_primitives::B256;
-use ande_execution::{BlockReceipts, ExecutedReceipt};
+use ande_execution::ExecutedReceipt;
 
 use super::{Sealed, Timed};
 use crate::index::Query;
 
 /// Addresses and topics of a filter that count as one more filter.
 const ALTERNATIVES_PER_WEIGHT: usize = 32;
-/// Size of a log in JSON beside its data.
-pub(crate) const LOG_OVERHEAD: usize = 700;
+/// Size of a log in JSON without its topics and data, with the longest numbers of a real chain.
+pub(crate) const LOG_JSON_BYTES: usize = 410;
+/// Size of a topic in JSON.
+const TOPIC_JSON_BYTES: usize = 69;
 
 /// Returns the approximate size of a log in JSON.
 pub(crate) fn json_size(log: &Log) -> usize {
-    LOG_OVERHEAD + 2 * log.data().data.len()
+    LOG_JSON_BYTES + TOPIC_JSON_BYTES * log.topics().len() + 2 * log.data().data.len()
 }
 
 /// What a client looks for.
@@ -75,22 +77,6 @@ impl Sealed {
     }
 }
 
-/// The logs of one block that match addresses and topics. Each is copied only when it is taken.
-pub(crate) fn matching_logs(
-    filter: &LogFilter,
-    sealed: &Sealed,
-    hashes: &[B256],
-    receipts: &BlockReceipts,
-) -> impl Iterator<Item = Timed<Log>> + Send {
-    let mut next_log = 0;
-    let transactions = receipts.receipts.iter().zip(hashes).zip(0..);
-    transactions.flat_map(move |((executed, hash), index)| {
-        let first_log = next_log;
-        next_log += executed.receipt.logs.len() as u64;
-        logs_of(filter, sealed, (index, *hash), executed, first_log)
-    })
-}
-
 /// Returns the matching logs of the transaction with this index and hash. `first_log` is the number
 /// of logs in the block before the transaction.
 pub(crate) fn logs_of(
@@ -103,4 +89,25 @@ pub(crate) fn logs_of(
     let logs = executed.receipt.logs.iter().zip(first_log..);
     logs.filter(|(log, _)| filter.matches(log))
         .map(move |(log, index)| sealed.timed(sealed.log(transaction, index, log.clone())))
+}
+
+#[cfg(test)]
+mod tests {
+    use alloy::consensus::Header;
+    use alloy_primitives::Address;
+
+    use super::*;
+
+    #[test]
+    fn the_estimate_of_a_log_is_slightly_above_its_json() {
+        let header = Header { number: 1 << 31, timestamp: 1 << 31, ..Header::default() };
+        let sealed = Sealed { hash: B256::ZERO, header, timestamp_ms: 1 << 41 };
+        for (topics, data) in [(0, 0), (4, 1_000)] {
+            let (topics, data) = (vec![B256::ZERO; topics], vec![0; data].into());
+            let inner = alloy_primitives::Log::new_unchecked(Address::ZERO, topics, data);
+            let log = sealed.timed(sealed.log((65_535, B256::ZERO), 150_000, inner));
+            let json = serde_json::to_vec(&log).unwrap().len();
+            assert!((json + 1..json + 20).contains(&json_size(&log)), "{json}");
+        }
+    }
 }

@@ -13,13 +13,13 @@ mod transactions;
 
 pub(crate) use self::{
     block_logs::{BlockLogs, Matches},
-    blocks::{Body, block_rlp, envelope, eth_block, eth_transaction},
+    blocks::{Body, block_rlp, block_size, envelope, eth_block, eth_transaction},
     feed::{Feed, Fresh, Listener},
     feed_task::feed,
     headers::{HeaderCache, Sealed},
-    logs::{LOG_OVERHEAD, LogFilter, json_size, logs_of, matching_logs},
+    logs::{LOG_JSON_BYTES, LogFilter, json_size, logs_of},
     milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,
-    state::{StateAt, receipts_of},
+    state::{StateAt, stored_receipts},
     transactions::{Found, find, locate},
 };

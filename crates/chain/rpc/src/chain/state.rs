@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
-use ande_execution::{BlockReceipts, EvmReader, IndexedReceipts, ReadError, StoredReceipts};
+use ande_execution::{EvmReader, IndexedReceipts, ReadError, StoredReceipts};
 
 use super::Reference;
 use crate::{RpcError, context::Context};
@@ -79,26 +79,13 @@ impl Context {
         number: u64,
     ) -> Result<Arc<IndexedReceipts>, RpcError> {
         let load = self.read(move |evm| {
-            let receipts = IndexedReceipts::new(stored(evm, number)?)?;
-            let size = receipts.size();
-            Ok((Arc::new(receipts), size))
+            Ok(Some(Arc::new(IndexedReceipts::new(stored_receipts(evm, number)?)?)))
         });
-        self.receipt_cache.get(number, load).await
-    }
-
-    /// Decodes all receipts of a block that clients see. The caller holds a permit of `block_reads`
-    /// or `heavy_reads`.
-    pub(crate) async fn receipts(&self, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
-        self.read(move |evm| receipts_of(evm, number)).await
+        self.receipt_cache.get(number, load).await?.ok_or_else(RpcError::header_not_found)
     }
 }
 
-/// Decodes all receipts of a block that clients see, on a thread that may block.
-pub(crate) fn receipts_of(evm: &EvmReader, number: u64) -> Result<Arc<BlockReceipts>, RpcError> {
-    let receipts = stored(evm, number)?.iter().map(|it| it?.decode()).collect::<Result<_, _>>()?;
-    Ok(Arc::new(BlockReceipts { receipts, requests: Vec::new() }))
-}
-
-fn stored(evm: &EvmReader, number: u64) -> Result<StoredReceipts, ReadError> {
+/// Returns the stored receipts of a block that clients see, on a thread that may block.
+pub(crate) fn stored_receipts(evm: &EvmReader, number: u64) -> Result<StoredReceipts, ReadError> {
     if number == 0 { Ok(StoredReceipts::default()) } else { evm.stored_receipts(number) }
 }

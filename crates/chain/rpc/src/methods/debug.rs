@@ -5,7 +5,9 @@ use std::sync::Arc;
 use alloy::eips::Encodable2718 as _;
 use alloy_primitives::{B256, Bytes};
 use alloy_rpc_types_trace::geth::GethDebugTracingOptions;
-use ande_execution::{BlockOverrides, Call, StateOverrides, Trace, TransactionTrace, Witness};
+use ande_execution::{
+    BlockOverrides, Call, ReceiptView, StateOverrides, Trace, TransactionTrace, Witness,
+};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -142,11 +144,7 @@ pub(crate) async fn get_raw_receipts(
 ) -> Result<Vec<Bytes>, RpcError> {
     let _block = context.block_reads.acquire().await;
     let body = body(&context, args.block(0)?).await?;
-    let receipts = context.receipts(body.sealed.header.number).await?;
-    context
-        .heavy_reads
-        .run(move || {
-            Ok(receipts.receipts.iter().map(|one| one.envelope().encoded_2718().into()).collect())
-        })
-        .await
+    let receipts = context.indexed_receipts(body.sealed.header.number).await?;
+    let encode = |stored: ReceiptView<'_>| Ok(stored.decode()?.envelope().encoded_2718().into());
+    context.heavy_reads.run(move || receipts.iter().map(|stored| encode(stored?)).collect()).await
 }

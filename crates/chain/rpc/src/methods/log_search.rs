@@ -7,12 +7,13 @@ use std::{
 };
 
 use alloy::rpc::types::Log;
-use ande_execution::EvmReader;
+use alloy_primitives::B256;
+use ande_execution::{EvmReader, ReadError, ReceiptView};
 use ande_primitives::Height;
 
 use crate::{
     RpcError, RpcLimits,
-    chain::{LOG_OVERHEAD, LogFilter, Sealed, Timed, json_size, logs_of, matching_logs},
+    chain::{LOG_JSON_BYTES, LogFilter, Sealed, Timed, json_size, logs_of, stored_receipts},
     context::Context,
     index::{BlockSummary, Order, Search, Step},
     reads::Permit,
@@ -117,7 +118,7 @@ impl Collector {
 
     /// Returns a number of logs that certainly exceeds the size of a response.
     const fn too_many(&self) -> usize {
-        self.limits.answer_bytes as usize / LOG_OVERHEAD + 1
+        self.limits.answer_bytes as usize / LOG_JSON_BYTES + 1
     }
 
     /// Adds the logs of a block. Returns false if they do not fit in the response.
@@ -148,13 +149,15 @@ impl Collector {
             // A scan must not evict the blocks of other clients from the cache.
             let Some(commit) = context.commit_at(Height(number)).await? else { break };
             let body = context.body_of(commit)?;
-            let receipts = context.receipts(number).await?;
-            let (filter, too_many) = (self.filter.clone(), self.too_many());
+            let (evm, filter) = (context.evm()?.clone(), self.filter.clone());
+            let too_many = self.too_many();
             let logs = on_thread(move || {
-                let hashes = body.transactions.hashes();
-                matching_logs(&filter, &body.sealed, hashes, &receipts).take(too_many).collect()
+                let stored = stored_receipts(&evm, number)?;
+                let receipts = stored.iter().zip((0..).zip(body.transactions.hashes()));
+                let receipts = receipts.map(|(view, (index, hash))| Ok(((index, *hash), view?)));
+                matching_logs(&filter, &body.sealed, receipts, too_many)
             });
-            if !self.add(number, logs.await?) {
+            if !self.add(number, logs.await??) {
                 break;
             }
         }
@@ -191,17 +194,35 @@ impl Collector {
         let stored = evm.stored_receipts(block)?;
         let (hash, header) = stored.header()?;
         let sealed = Sealed { hash, header, timestamp_ms: summary.timestamp_ms() };
-        let mut logs = Vec::new();
-        for selected in stored.select(transactions.iter().copied()) {
-            let (index, receipt) = selected?;
-            let Some(hash) = summary.transaction_hash(index) else { continue };
-            let (transaction, executed) = ((index.into(), hash), receipt.decode()?);
-            let matching =
-                logs_of(&self.filter, &sealed, transaction, &executed, receipt.first_log());
-            logs.extend(matching.take(self.too_many() - logs.len()));
-        }
-        Ok(logs)
+        let receipts = stored.select(transactions.iter().copied()).map(|selected| {
+            let (index, view) = selected?;
+            Ok(summary.transaction_hash(index).map(|hash| ((index.into(), hash), view)))
+        });
+        matching_logs(
+            &self.filter,
+            &sealed,
+            receipts.filter_map(Result::transpose),
+            self.too_many(),
+        )
     }
+}
+
+/// Returns up to `limit` matching logs of a block. Each receipt comes with the index and hash of its
+/// transaction, and only one is decoded at a time.
+fn matching_logs<'a>(
+    filter: &LogFilter,
+    sealed: &Sealed,
+    receipts: impl Iterator<Item = Result<((u64, B256), ReceiptView<'a>), ReadError>>,
+    limit: usize,
+) -> Result<Vec<Timed<Log>>, RpcError> {
+    let mut logs = Vec::new();
+    for receipt in receipts {
+        let (transaction, view) = receipt?;
+        let executed = view.decode()?;
+        let matching = logs_of(filter, sealed, transaction, &executed, view.first_log());
+        logs.extend(matching.take(limit - logs.len()));
+    }
+    Ok(logs)
 }
 
 /// Runs `work` on a thread that may block.

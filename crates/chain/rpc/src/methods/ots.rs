@@ -23,7 +23,7 @@ use ande_primitives::{Height, Transactions};
 use super::{args::Args, receipts::eth_receipt, trace};
 use crate::{
     RpcError,
-    chain::{Body, TimedHeader, block_rlp, envelope, eth_block, eth_transaction},
+    chain::{Body, TimedHeader, block_size, envelope, eth_block, eth_transaction},
     context::Context,
 };
 
@@ -57,7 +57,7 @@ pub(crate) async fn get_header_by_number(
 fn without_transactions(body: &Body) -> Result<Block, RpcError> {
     let empty = Body { sealed: body.sealed.clone(), transactions: Transactions::default() };
     let mut block = eth_block(&empty, false, |_| None)?;
-    block.header.size = Some(U256::from(block_rlp(body).len()));
+    block.header.size = Some(U256::from(block_size(&body.sealed.header, &body.transactions)));
     Ok(block)
 }
 

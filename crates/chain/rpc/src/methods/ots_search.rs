@@ -2,8 +2,9 @@
 //! [involve](involves) an address, in pages.
 //!
 //! A client names a page by a block number, so a page always ends with a whole block and can be
-//! longer than requested. It is shorter if the next block would make the response too large. Both methods return the newest transaction first. The *first* page has
-//! the newest transactions, and the *last* page the oldest.
+//! longer than requested. It is shorter if the next block would make the response too large. Both
+//! methods return the newest transaction first. The *first* page has the newest transactions, and
+//! the *last* page the oldest.
 
 use std::{ops::Range, sync::Arc};
 
@@ -19,7 +20,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{Body, eth_transaction},
+    chain::{Body, LOG_JSON_BYTES, eth_transaction},
     context::Context,
     index::{Order, Query, Search, Step, involves},
 };
@@ -28,8 +29,6 @@ use crate::{
 const MAX_PAGE_SIZE: u64 = 1_000;
 /// Size of a transaction and its receipt in JSON, without the input and the logs.
 const ENTRY_OVERHEAD: usize = 2_000;
-/// Size of a log in JSON, without its address, topics and data.
-const LOG_OVERHEAD: usize = 360;
 
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -187,7 +186,7 @@ fn read(
         let raw = raw.ok_or(RpcError::Internal("a receipt of the block has no transaction"))?;
         if involves(address, raw, &view)? {
             bytes += ENTRY_OVERHEAD + 2 * (raw.len() + view.size());
-            view.for_each_log(|_, _| bytes += LOG_OVERHEAD)?;
+            view.for_each_log(|_, _| bytes += LOG_JSON_BYTES)?;
             if bytes > capacity {
                 return Ok(None);
             }

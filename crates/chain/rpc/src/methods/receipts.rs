@@ -4,20 +4,18 @@ use std::sync::Arc;
 
 use alloy::{consensus::Transaction as _, rpc::types::TransactionReceipt};
 use alloy_primitives::B256;
-use ande_execution::{BlockReceipts, ExecutedReceipt, IndexedReceipts};
+use ande_execution::{ExecutedReceipt, IndexedReceipts};
 
 use super::args::Args;
 use crate::{
     RpcError,
-    chain::{Body, Sealed, TimedReceipt, envelope, locate, receipts_of},
+    chain::{LOG_JSON_BYTES, Sealed, TimedReceipt, envelope, locate},
     context::Context,
 };
 
 /// A stored receipt of more bytes is a heavy read, because its logs are hashed for its Bloom filter.
 /// A smaller one does not wait for a thread.
 const SMALL_RECEIPT_BYTES: usize = 16 << 10;
-/// No log is shorter in JSON.
-const MIN_LOG_JSON: u64 = 340;
 
 pub(crate) async fn get_transaction_receipt(
     context: Arc<Context>,
@@ -36,11 +34,8 @@ pub(crate) async fn receipt(
     let (sealed, index) = (located.sealed.clone(), located.index as usize);
     let (number, raw) = (located.height.0, located.raw.to_vec());
     drop(located);
-    let convert = move |receipts: &IndexedReceipts| {
-        let stored = receipts.get(index)?;
-        let receipt = eth_receipt(&sealed, &stored.decode()?, index, &raw, stored.first_log())?;
-        Ok(Some(sealed.timed_receipt(receipt)))
-    };
+    let convert =
+        move |receipts: &IndexedReceipts| timed_receipt(&sealed, receipts, index, &raw).map(Some);
     let receipts = context.indexed_receipts(number).await?;
     if receipts.get(index)?.size() <= SMALL_RECEIPT_BYTES {
         return convert(&receipts);
@@ -59,45 +54,27 @@ pub(crate) async fn get_block_receipts(
     let _block = context.block_reads.acquire().await;
     let Some(body) = context.body(height).await? else { return Ok(None) };
     let limit = context.services.limits.answer_bytes;
-    if context.indexed_receipts(height.0).await?.log_count() * MIN_LOG_JSON > limit.into() {
+    let receipts = context.indexed_receipts(height.0).await?;
+    if receipts.log_count() * LOG_JSON_BYTES as u64 > limit.into() {
         return Err(RpcError::ResponseTooBig(limit));
     }
-    context
-        .read_heavy(move |evm| {
-            let receipts = all(&body, &*receipts_of(evm, height.0)?)?.into_iter();
-            Ok(Some(receipts.map(|receipt| body.sealed.timed_receipt(receipt)).collect()))
-        })
-        .await
+    let convert = move || {
+        let all = body.transactions.iter().enumerate();
+        all.map(|(index, raw)| timed_receipt(&body.sealed, &receipts, index, raw)).collect()
+    };
+    context.heavy_reads.run(convert).await.map(Some)
 }
 
-/// The receipts of a block in Ethereum's form.
-pub(crate) fn all(
-    body: &Body,
-    receipts: &BlockReceipts,
-) -> Result<Vec<TransactionReceipt>, RpcError> {
-    let mut first_log = 0;
-    let indexed = body.transactions.iter().enumerate();
-    indexed
-        .map(|(index, raw)| {
-            let receipt = convert_at(&body.sealed, receipts, index, raw, first_log)?;
-            first_log += receipt.inner.logs().len() as u64;
-            Ok(receipt)
-        })
-        .collect()
-}
-
-fn convert_at(
+/// Decodes and converts the receipt of the transaction `raw`, which has this index in its block.
+fn timed_receipt(
     sealed: &Sealed,
-    receipts: &BlockReceipts,
+    receipts: &IndexedReceipts,
     index: usize,
     raw: &[u8],
-    first_log: u64,
-) -> Result<TransactionReceipt, RpcError> {
-    let executed = receipts.receipts.get(index).ok_or_else(|| {
-        tracing::error!(number = sealed.header.number, index, "a receipt is missing");
-        RpcError::Internal("a receipt of the block is missing")
-    })?;
-    eth_receipt(sealed, executed, index, raw, first_log)
+) -> Result<TimedReceipt, RpcError> {
+    let stored = receipts.get(index)?;
+    let receipt = eth_receipt(sealed, &stored.decode()?, index, raw, stored.first_log())?;
+    Ok(sealed.timed_receipt(receipt))
 }
 
 /// Converts the receipt of the transaction `raw` to Ethereum's form. `first_log` is the number of

@@ -18,6 +18,7 @@ const LIFETIME: Duration = Duration::from_secs(2);
 pub(crate) struct BlockCache<V> {
     entries: Mutex<Entries<V>>,
     max_bytes: usize,
+    size: fn(&V) -> usize,
     /// Bounds the values that are being read, which the cache does not count yet.
     loads: Quota,
 }
@@ -36,28 +37,28 @@ struct Entry<V> {
 }
 
 impl<V: Clone> BlockCache<V> {
-    pub(crate) fn new(max_bytes: usize, loads: usize) -> Self {
+    /// Creates a cache that reads `loads` values at a time. `size` returns the bytes of a value.
+    pub(crate) fn new(max_bytes: usize, loads: usize, size: fn(&V) -> usize) -> Self {
         let entries = Mutex::new(Entries { values: LruCache::unbounded(), bytes: 0 });
-        Self { entries, max_bytes, loads: Quota::threads(loads) }
+        Self { entries, max_bytes, size, loads: Quota::threads(loads) }
     }
 
-    /// Returns the value of a block. If it is not cached, `load` returns it with its size in bytes.
+    /// Returns the value of a block from the cache, or from `load`. The cache does not remember that
+    /// a block is missing.
     pub(crate) async fn get<E>(
         &self,
         number: u64,
-        load: impl Future<Output = Result<(V, usize), E>>,
-    ) -> Result<V, E> {
+        load: impl Future<Output = Result<Option<V>, E>>,
+    ) -> Result<Option<V>, E> {
         if let Some(value) = self.cached(number) {
-            return Ok(value);
+            return Ok(Some(value));
         }
         let _load = self.loads.acquire().await;
         // A call that was ahead in the queue may have read the same block.
         if let Some(value) = self.cached(number) {
-            return Ok(value);
+            return Ok(Some(value));
         }
-        let (value, bytes) = load.await?;
-        self.insert(number, value.clone(), bytes + ENTRY_BYTES);
-        Ok(value)
+        Ok(load.await?.inspect(|value| self.insert(number, value.clone())))
     }
 
     fn cached(&self, number: u64) -> Option<V> {
@@ -66,7 +67,8 @@ impl<V: Clone> BlockCache<V> {
         Some(entry.value.clone())
     }
 
-    fn insert(&self, number: u64, value: V, bytes: usize) {
+    fn insert(&self, number: u64, value: V) {
+        let bytes = (self.size)(&value) + ENTRY_BYTES;
         let entries = &mut *self.entries.lock();
         entries.bytes += bytes;
         let entry = Entry { value, bytes, read_at: Instant::now() };
@@ -85,24 +87,24 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_block_that_is_pruned_leaves_the_cache() {
-        let cache = BlockCache::new(10_000, 1);
-        cache.get(1, async { Ok::<_, &str>(((), 0)) }).await.unwrap();
-        assert_eq!(cache.get(1, async { Err("pruned") }).await, Ok(()));
+        let cache = BlockCache::new(10_000, 1, |()| 0);
+        assert_eq!(cache.get(1, async { Ok::<_, &str>(None) }).await, Ok(None));
+        cache.get(1, async { Ok::<_, &str>(Some(())) }).await.unwrap();
+        assert_eq!(cache.get(1, async { Err("pruned") }).await, Ok(Some(())));
         tokio::time::advance(LIFETIME).await;
         assert_eq!(cache.get(1, async { Err("pruned") }).await, Err("pruned"));
     }
 
     #[tokio::test(start_paused = true)]
     async fn the_least_recently_used_blocks_go_when_the_bytes_exceed_the_limit() {
-        let cache = BlockCache::new(10_000, 1);
-        let get =
-            |number, value, bytes| cache.get(number, async move { Ok::<_, ()>((value, bytes)) });
+        let cache = BlockCache::new(10_000, 1, |bytes: &usize| *bytes);
+        let get = |number, bytes| cache.get(number, async move { Ok::<_, ()>(Some(bytes)) });
         for number in [1, 2, 1, 3] {
-            get(number, "first", 4_000).await.unwrap();
+            get(number, 4_000).await.unwrap();
         }
         assert_eq!([1, 2, 3].map(|it| cache.cached(it).is_some()), [true, false, true]);
-        assert_eq!(get(1, "second", 4_000).await, Ok("first"));
-        assert_eq!(get(4, "too large", 20_000).await, Ok("too large"));
+        assert_eq!(get(1, 3_000).await, Ok(Some(4_000)));
+        assert_eq!(get(4, 20_000).await, Ok(Some(20_000)));
         assert_eq!(cache.entries.lock().bytes, 0);
     }
 }

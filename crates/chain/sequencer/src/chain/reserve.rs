@@ -63,7 +63,8 @@ mod tests {
     use super::*;
 
     const TIME: Duration = Duration::from_millis(200);
-    const SLOW: Built = Built { is_full: false, ended_early: true, reserved_gas: 0, has_all_reserved: true };
+    const SLOW: Built =
+        Built { is_full: false, ended_early: true, reserved_gas: 0, has_all_reserved: true };
 
     #[test]
     fn only_a_block_that_ends_early_is_followed_by_a_reserve() {
