@@ -103,9 +103,9 @@ fn simulate(reader: &EvmReader, params: &Value) -> Value {
         json["calls"] = json!(block.calls);
         json
     };
-    match reader.simulate(at, request, GAS_CAP) {
+    match reader.simulate(at, request, GAS_CAP, u32::MAX) {
         Ok(blocks) => json!({ "result": blocks.into_iter().map(shown).collect::<Vec<_>>() }),
         Err(SimulationError::Refused { code, .. }) => error(code),
-        Err(SimulationError::Read(_)) => error(-32000),
+        Err(SimulationError::TooLarge(_) | SimulationError::Read(_)) => error(-32000),
     }
 }

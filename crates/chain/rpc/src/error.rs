@@ -155,6 +155,7 @@ impl From<SimulationError> for RpcError {
     fn from(error: SimulationError) -> Self {
         match error {
             SimulationError::Refused { code, message } => Self::Simulation { code, message },
+            SimulationError::TooLarge(limit) => Self::ResponseTooBig(limit),
             SimulationError::Read(error) => error.into(),
         }
     }

@@ -27,6 +27,8 @@ pub(crate) struct BlockState<'a, D> {
     parent: &'a D,
     /// Side by side in the order in which the block needs them.
     accounts: AddressIndexMap<Held>,
+    /// The code that the block has deployed. Code that it only reads is not kept, because 2,500 gas
+    /// can load 27 KiB.
     codes: B256Map<Bytecode>,
     /// Whether the state before the block has not answered once.
     pub(crate) has_failed: bool,
@@ -168,13 +170,10 @@ impl<D: DatabaseRef> Database for BlockState<'_, D> {
     }
 
     fn code_by_hash(&mut self, hash: B256) -> Result<Bytecode, D::Error> {
-        Ok(match self.codes.entry(hash) {
-            Entry::Occupied(entry) => entry.get().clone(),
-            Entry::Vacant(entry) => {
-                let code = self.parent.code_by_hash_ref(hash);
-                entry.insert(code.inspect_err(|_| self.has_failed = true)?).clone()
-            }
-        })
+        match self.codes.get(&hash) {
+            Some(code) => Ok(code.clone()),
+            None => self.parent.code_by_hash_ref(hash).inspect_err(|_| self.has_failed = true),
+        }
     }
 
     fn storage(&mut self, address: Address, key: U256) -> Result<U256, D::Error> {
@@ -275,6 +274,14 @@ mod tests {
         }
         touched.mark_touch();
         touched
+    }
+
+    #[test]
+    fn a_block_does_not_keep_the_code_that_it_only_reads() {
+        let parent = parent();
+        let mut state = BlockState::new(&parent, std::iter::empty());
+        assert_eq!(state.code_by_hash(code(0).hash_slow()).unwrap(), code(0));
+        assert!(state.codes.is_empty());
     }
 
     #[test]

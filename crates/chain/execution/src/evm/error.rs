@@ -85,6 +85,9 @@ pub enum SimulationError {
         /// The reason, in geth's words.
         message: String,
     },
+    /// The results exceed this limit in bytes.
+    #[error("the results of the simulation exceed {0} bytes")]
+    TooLarge(u32),
     /// The state cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),

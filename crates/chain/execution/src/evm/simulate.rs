@@ -93,13 +93,15 @@ impl EvmReader {
     /// All messages together may use `gas_cap`; 0 stands for the gas limit of a block.
     ///
     /// # Errors
-    /// A block or a message cannot be in a chain, or the state cannot be read. A message that fails
-    /// is no error: its result says so.
+    /// A block or a message cannot be in a chain, the data of the results takes more than
+    /// `max_bytes` in JSON, or the state cannot be read. A message that fails is no error: its
+    /// result says so.
     pub fn simulate(
         &self,
         at: u64,
         payload: SimulationRequest,
         gas_cap: u64,
+        max_bytes: u32,
     ) -> Result<Vec<SimulatedBlock>, SimulationError> {
         let mut parent = (*self.chain.header(at)?).clone();
         let blocks = in_order(&parent, payload.block_state_calls)?;
@@ -107,6 +109,8 @@ impl EvmReader {
             database: Overlay::new(self.chain.database(self.chain.state(at)?)),
             chain_id: self.chain_id(),
             gas_left: if gas_cap == 0 { parent.gas_limit } else { gas_cap },
+            bytes: 0,
+            max_bytes,
             validation: payload.validation,
             transfers: payload.trace_transfers,
             precompiles: PrecompileOverrides::default(),
@@ -202,6 +206,9 @@ struct Simulation {
     chain_id: u64,
     /// For all messages of all blocks.
     gas_left: u64,
+    /// The sum of [`data_bytes`] of the results so far, and its limit.
+    bytes: usize,
+    max_bytes: u32,
     /// Whether nonces and fees count as in a real block.
     validation: bool,
     /// Whether transfers of ether appear as logs.
@@ -351,6 +358,10 @@ impl Simulation {
             };
             result.logs = logs.into_iter().enumerate().map(of).collect();
         }
+        self.bytes += data_bytes(&result);
+        if self.bytes > self.max_bytes as usize {
+            return Err(SimulationError::TooLarge(self.max_bytes));
+        }
         progress.calls.push(result);
         progress.transactions.push(transaction.encoded_2718().into());
         progress.senders.push(sender);
@@ -431,6 +442,15 @@ fn outcome(result: ExecutionResult, capped: bool) -> SimCallResult {
         status: error.is_none(),
         error,
     }
+}
+
+/// Returns the size in JSON of a result's output, error and log data.
+fn data_bytes(result: &SimCallResult) -> usize {
+    let logs: usize = result.logs.iter().map(|log| log.data().data.len()).sum();
+    let error = result.error.as_ref().map_or(0, |error| {
+        error.message.len() + error.data.as_ref().map_or(0, |data| 2 * data.len())
+    });
+    2 * (result.return_data.len() + logs) + error
 }
 
 /// Why a message cannot be in its block.

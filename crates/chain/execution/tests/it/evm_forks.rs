@@ -160,7 +160,7 @@ async fn simulated_blocks_call_the_system_contracts_that_a_chain_has() {
         serde_json::json!({ "blockOverrides": { "time": U256::from(time) }, "calls": [call] })
     });
     let payload = serde_json::from_value(serde_json::json!({ "blockStateCalls": blocks })).unwrap();
-    let simulated = node.reader().simulate(0, payload, 0).unwrap();
+    let simulated = node.reader().simulate(0, payload, 0, u32::MAX).unwrap();
     assert_eq!(simulated.iter().map(|it| it.calls[0].status).collect::<Vec<_>>(), [true, true]);
 }
 

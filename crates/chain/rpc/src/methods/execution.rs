@@ -11,7 +11,7 @@ use ande_execution::{BlockOverrides, Call, CallRequest, SimulationRequest, State
 
 use super::args::{Args, missing};
 use crate::{
-    RpcError,
+    RpcError, RpcLimits,
     chain::{Body, Sealed, StateAt, eth_block},
     context::Context,
 };
@@ -84,7 +84,8 @@ pub(crate) async fn simulate(
     let payload: SimulationRequest = args.object(0)?.ok_or_else(|| missing(0))?;
     let at = context.state_at(args.block(1)?).await?;
     drop(args);
-    let (gas_cap, full) = (context.services.limits.call_gas, payload.return_full_transactions);
+    let RpcLimits { call_gas, answer_bytes, .. } = context.services.limits;
+    let full = payload.return_full_transactions;
     let shown = move |simulated: ande_execution::SimulatedBlock| {
         let ande_execution::SimulatedBlock { header, transactions, senders, calls, withdrawals } =
             simulated;
@@ -95,7 +96,10 @@ pub(crate) async fn simulate(
     };
     context
         .read_heavy(move |evm| {
-            evm.simulate(at.number, payload, gas_cap)?.into_iter().map(shown).collect()
+            evm.simulate(at.number, payload, call_gas, answer_bytes)?
+                .into_iter()
+                .map(shown)
+                .collect()
         })
         .await
 }

@@ -110,6 +110,11 @@ pub(crate) async fn of_block(
     height: Height,
 ) -> Result<Option<Vec<Trace>>, RpcError> {
     let _block = context.block_reads.acquire().await;
+    calls_of(context, height).await
+}
+
+/// Like [`of_block`], for a caller that holds a permit of `block_reads`.
+async fn calls_of(context: &Context, height: Height) -> Result<Option<Vec<Trace>>, RpcError> {
     match context.body(height).await? {
         Some(body) => traces(context, body.sealed, body.transactions, None).await.map(Some),
         None => Ok(None),
@@ -179,8 +184,10 @@ pub(crate) async fn filter(context: Arc<Context>, args: Args) -> Result<Vec<Trac
     let most =
         filter.count.map_or(usize::MAX, |count| usize::try_from(count).unwrap_or(usize::MAX));
     let (mut found, mut bytes) = (Vec::new(), 0);
+    // The permit also covers the traces found so far, so it must not go between two blocks.
+    let _block = context.block_reads.acquire().await;
     for number in from..=to {
-        for trace in of_block(&context, Height(number)).await?.unwrap_or_default() {
+        for trace in calls_of(&context, Height(number)).await?.unwrap_or_default() {
             if found.len() == most {
                 return Ok(found);
             }

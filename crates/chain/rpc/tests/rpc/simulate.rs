@@ -90,6 +90,25 @@ async fn a_simulated_block_has_the_receipts_of_the_real_one() {
 }
 
 #[tokio::test]
+async fn a_simulation_stops_when_its_results_outgrow_the_response() {
+    let limits = RpcLimits { answer_bytes: 50_000, ..RpcLimits::default() };
+    let node = Node::start_evm_with(limits, RpcApis::default()).await;
+    // The node rejects the last call with another code, if it gets that far.
+    let code_after = async |code: &str, count: usize| {
+        let mut calls = vec![json!({ "to": LOGGER }); count];
+        calls.push(json!({ "to": LOGGER, "gas": "0x1" }));
+        let overrides = json!({ (LOGGER.to_string()): { "code": code } });
+        let block = json!({ "stateOverrides": overrides, "calls": calls });
+        simulate(&node, json!({ "blockStateCalls": [block] })).await.unwrap_err()["code"].clone()
+    };
+    // RETURN, REVERT and LOG0, each with 10,000 bytes.
+    for code in ["0x6127105ff3", "0x6127105ffd", "0x6127105fa0"] {
+        assert_eq!(code_after(code, 2).await, -38013, "{code}");
+        assert_eq!(code_after(code, 3).await, -32008, "{code}");
+    }
+}
+
+#[tokio::test]
 async fn what_no_chain_could_have_is_refused_with_its_code() {
     let mut node = Node::start_evm().await;
     node.block(vec![log(11, 0, 1)]).await;
