@@ -6,7 +6,7 @@ import { withFeeMargin } from '../forced.js'
 import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
 import { contractAt } from '../utils/contract.js'
-import { requireEther, withSender } from '../utils/sender.js'
+import { requireEther, withRollupSender, withSender } from '../utils/sender.js'
 import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
@@ -162,7 +162,7 @@ export type RetryDepositParameters = AccountParameter & {
 
 /** Delivers a deposit or message again that its recipient has rejected. Anyone may do so. */
 export function retryDeposit(client: L2Client, parameters: RetryDepositParameters): Promise<Hash> {
-  return withSender(client, client.chain.id, parameters, (sender) =>
+  return withRollupSender(client, client.chain.id, parameters, (sender) =>
     sender.send(contractAt(client, gateAbi, gateAddress).encode('retry', parameters.message)),
   )
 }

@@ -4,7 +4,8 @@ import { gateAddress, type L1Client, type L2Client } from '../chain.js'
 import { withFeeMargin } from '../forced.js'
 import { gateAbi } from '../generated/abis.js'
 import { contractAt } from '../utils/contract.js'
-import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
+import { withRollupSender, withSender } from '../utils/sender.js'
+import type { AccountParameter, SendingClient } from '../utils/sender.js'
 import { invalid, validAddress } from '../utils/validate.js'
 import { checkDeposit, checkRoute, checkWithdrawal, unsafe } from './checks.js'
 import type { ForceParameter, ProposalParameter } from './checks.js'
@@ -65,7 +66,7 @@ export function sendMessageToL1(
 ): Promise<Hash> {
   const { l1Client, to, payload, force } = parameters
   const targetChain = client.chain
-  return withSender(client, targetChain.id, parameters, async (sender) => {
+  return withRollupSender(client, targetChain.id, parameters, async (sender) => {
     await checkMessage(l1Client, parameters)
     await checkRoute(l1Client, client, bridgeOf(l1Client, targetChain).address, force)
     checkWithdrawal(await getBridgeState(l1Client, { targetChain }), force)

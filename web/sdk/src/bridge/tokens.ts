@@ -7,7 +7,8 @@ import { readCapabilities } from '../compat/bridge.js'
 import { AndeError, explainError } from '../errors.js'
 import { tokenFactoryAbi } from '../generated/abis.js'
 import { contractAt, ethCall, unlessReverted } from '../utils/contract.js'
-import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
+import { withRollupSender, withSender } from '../utils/sender.js'
+import type { AccountParameter, SendingClient } from '../utils/sender.js'
 import { printable } from '../utils/text.js'
 import { validAddress, validInteger } from '../utils/validate.js'
 import { bridgeOf, type TargetChainParameter } from './state.js'
@@ -234,7 +235,7 @@ export function deployL2Token(
   parameters: DeployL2TokenParameters,
 ): Promise<Hash> {
   const { l1Client, token } = parameters
-  return withSender(client, client.chain.id, parameters, async (sender) => {
+  return withRollupSender(client, client.chain.id, parameters, async (sender) => {
     const pair = await getTokenPair(l1Client, { l2Client: client, token })
     if (!pair || pair.isDeployed) {
       const reason = pair ? 'is already deployed' : 'has no pair. Call createTokenPair first'

@@ -3,7 +3,7 @@ import { gateAddress, type L1Client, type L2Client } from '../chain.js'
 import { AndeError } from '../errors.js'
 import { gateAbi, tokenGateAbi } from '../generated/abis.js'
 import { contractAt, ethCall, unlessReverted } from '../utils/contract.js'
-import { requireTokens, withSender } from '../utils/sender.js'
+import { requireTokens, withRollupSender } from '../utils/sender.js'
 import { validAddress, validAmount } from '../utils/validate.js'
 import { checkAcceptsEther, checkRecipient, checkRoute, checkTokenRecipient } from './checks.js'
 import { checkWithdrawal, unsafe } from './checks.js'
@@ -23,7 +23,7 @@ export type WithdrawParameters = TransferParameters & { l1Client: L1Client }
 export function withdraw(client: L2Client, parameters: WithdrawParameters): Promise<Hash> {
   const { l1Client, token, force } = parameters
   const targetChain = client.chain
-  return withSender(client, targetChain.id, parameters, async (sender) => {
+  return withRollupSender(client, targetChain.id, parameters, async (sender) => {
     const amount = validAmount('amount', parameters.amount)
     const to = validAddress('to', parameters.to ?? sender.address)
     const bridge = bridgeOf(l1Client, targetChain).address

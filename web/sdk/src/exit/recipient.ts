@@ -7,7 +7,7 @@ import { readCapabilities, readCondition } from '../compat/bridge.js'
 import { AndeError } from '../errors.js'
 import { gateAbi } from '../generated/abis.js'
 import { contractAt, unlessReverted } from '../utils/contract.js'
-import { withSender, type AccountParameter } from '../utils/sender.js'
+import { withRollupSender, type AccountParameter } from '../utils/sender.js'
 import { validAddress } from '../utils/validate.js'
 
 /** Returns the L1 account that a rollup account has named for its exit, or `null`. */
@@ -36,7 +36,7 @@ export function setExitRecipient(
   parameters: SetExitRecipientParameters,
 ): Promise<Hash> {
   const { l1Client, recipient, force } = parameters
-  return withSender(client, client.chain.id, parameters, async (sender) => {
+  return withRollupSender(client, client.chain.id, parameters, async (sender) => {
     const to = recipient === null ? zeroAddress : validAddress('recipient', recipient)
     const bridge = bridgeOf(l1Client, client.chain).address
     await checkRoute(l1Client, client, bridge, force)

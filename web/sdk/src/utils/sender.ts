@@ -4,6 +4,7 @@ import { parseAccount } from 'viem/accounts'
 import {
   estimateGas,
   getBalance,
+  getBlock,
   getChainId,
   sendTransaction,
   waitForTransactionReceipt,
@@ -13,10 +14,21 @@ import { contractAt, ethCall, type Call } from './contract.js'
 import { validAddress } from './validate.js'
 
 /**
- * Gas above the estimate. Another user's transaction can make ours write further storage slots, for
- * example by entering the forced queue first. Unused gas is not charged.
+ * Returns the gas to add to an estimate. Another user's transaction can make ours write further
+ * storage slots, for example by entering the forced queue first. Unused gas is not charged.
  */
-const GAS_MARGIN = 100_000n
+type GasMargin = (client: Client) => Promise<bigint>
+
+const rollupMargin: GasMargin = () => Promise.resolve(100_000n)
+
+/**
+ * The margins of a node's own L1 transactions (`spare_gas` in Rust), which also cover the launch of
+ * the chain. Blocks have an access list since Amsterdam, which makes new state far more expensive.
+ */
+const l1Margin: GasMargin = async (client) => {
+  const block = await getBlock(client)
+  return 'blockAccessListHash' in block && block.blockAccessListHash ? 1_500_000n : 300_000n
+}
 
 /** A client that can send transactions. */
 export type SendingClient = Client<Transport, Chain | undefined, Account | undefined>
@@ -44,9 +56,29 @@ export type Sender = {
   approve(token: Address, spender: Address, amount: bigint): Promise<void>
 }
 
-/** Runs `action` after checking the client's account and network, and explains any error. */
-export async function withSender<result>(
+/** Runs `action` on L1 after checking the client's account and network, and explains any error. */
+export function withSender<result>(
   client: SendingClient,
+  l1ChainId: number | undefined,
+  parameters: AccountParameter & ApprovalParameter,
+  action: (sender: Sender) => Promise<result>,
+): Promise<result> {
+  return run(client, l1Margin, l1ChainId, parameters, action)
+}
+
+/** Like `withSender`, on the rollup. */
+export function withRollupSender<result>(
+  client: SendingClient,
+  chainId: number,
+  parameters: AccountParameter & ApprovalParameter,
+  action: (sender: Sender) => Promise<result>,
+): Promise<result> {
+  return run(client, rollupMargin, chainId, parameters, action)
+}
+
+async function run<result>(
+  client: SendingClient,
+  margin: GasMargin,
   chainId: number | undefined,
   parameters: AccountParameter & ApprovalParameter,
   action: (sender: Sender) => Promise<result>,
@@ -68,7 +100,7 @@ export async function withSender<result>(
         `The wallet is on chain ${connected}. Switch it to chain ${chainId} and try again.`,
       )
     }
-    return await action(senderOf(client, parseAccount(given), parameters))
+    return await action(senderOf(client, margin, parseAccount(given), parameters))
   } catch (error) {
     throw explainError(error)
   }
@@ -76,6 +108,7 @@ export async function withSender<result>(
 
 function senderOf(
   client: SendingClient,
+  margin: GasMargin,
   account: Account,
   { onApproval, maxFeePerGas, maxPriorityFeePerGas }: AccountParameter & ApprovalParameter,
 ): Sender {
@@ -84,7 +117,9 @@ function senderOf(
   async function send(call: Call): Promise<Hash> {
     if (call.value) await requireEther(client, address, call.value)
     await ethCall(client, { ...call, from: address })
-    const gas = call.gas ?? (await estimateGas(client, { ...call, account: address })) + GAS_MARGIN
+    const gas =
+      call.gas ??
+      (await estimateGas(client, { ...call, account: address })) + (await margin(client))
     const fees = { maxFeePerGas, maxPriorityFeePerGas }
     return sendTransaction(client, { ...call, ...fees, gas, account, chain: client.chain })
   }
