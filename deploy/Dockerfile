@@ -6,12 +6,12 @@
 # compiler's stage then):
 #
 #   docker build -f deploy/Dockerfile -t ande:local \
-#     --build-arg PROGRAMS=built-before --build-arg BASE=debian:bookworm-slim DIRECTORY-OF-THE-PROGRAMS
+#     --build-arg PROGRAMS=built-before --build-arg BASE=debian:trixie-slim DIRECTORY-OF-THE-PROGRAMS
 #
 # To run the signer, pass `--entrypoint ande-signer --no-healthcheck` and mount a volume at /var/lib/ande-signer.
-ARG RUST=rust:1.100-bookworm
-ARG NODE=node:26-bookworm-slim
-ARG BASE=gcr.io/distroless/cc-debian12:nonroot
+ARG RUST=rust:1.100-trixie
+ARG NODE=node:26-trixie-slim
+ARG BASE=gcr.io/distroless/cc-debian13:nonroot
 ARG PROGRAMS=from-source
 
 FROM ${NODE} AS portal
