@@ -41,7 +41,8 @@ pub(super) fn write(launch: &Launch, openzeppelin: &Path, dir: &Path) -> Result<
             "address": contract.address,
             "compiler": COMPILER,
             "standard_json_input": file,
-            "constructor_arguments": contract.arguments,
+            // Etherscan rejects the prefix `0x`.
+            "constructor_arguments": alloy::hex::encode(&contract.arguments),
         }));
     }
     write_durably(&dir.join("contracts.json"), &format!("{:#}\n", Value::from(contracts)))

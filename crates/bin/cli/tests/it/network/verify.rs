@@ -216,5 +216,5 @@ async fn check_explorer_files(user: &Team, l1: &L1) {
 
     let journal: Value = serde_json::from_str(&user.read("transactions.json")).unwrap();
     let sent = l1.rpc("eth_getTransactionByHash", json!([journal[1]["hash"]])).await;
-    assert_eq!(sent["input"], format!("0x{code}{}", &text("constructor_arguments")[2..]));
+    assert_eq!(sent["input"], format!("0x{code}{}", text("constructor_arguments")));
 }
