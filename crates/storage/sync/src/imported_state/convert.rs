@@ -82,13 +82,17 @@ pub(super) fn convert(
         }
         Ok(sorter.push(|out| record.encode(line, out))?)
     };
-    read_dump(dump, Reader::new(expected, scratch, &mut sink))?;
+    let has_pages = read_dump(dump, Reader::new(expected, scratch, &mut sink))?;
     let mut writer = EntryWriter::begin(out, expected)?;
     let summary = write_sorted(sorter.finish()?, &mut writer, |done| {
         on_progress(DumpProgress::Hashing { done, all });
     })?;
     if summary.state_root != expected {
-        return Err(DumpError::Root { accounts, found: summary.state_root, expected });
+        return Err(match accounts {
+            0 => DumpError::NoAccounts,
+            _ if has_pages => DumpError::Pages { accounts },
+            _ => DumpError::Root { accounts, found: summary.state_root, expected },
+        });
     }
     writer.finish()?.flush()?;
     Ok(summary)

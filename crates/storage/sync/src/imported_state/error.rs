@@ -36,6 +36,22 @@ pub enum DumpError {
         /// The root of the old chain.
         expected: B256,
     },
+    /// The dump has no account in a known form.
+    #[error(
+        "the file has no account in a form that the import knows: dump the state with `geth \
+         snapshot dump`, or see \"State dumps\" in docs/spec/formats.md"
+    )]
+    NoAccounts,
+    /// The dump consists of pages, and its accounts are not all of the old chain.
+    #[error(
+        "the dump has only pages with {accounts} accounts of the state, as its member `next` \
+         shows. `debug_dumpBlock` returns only the first page: use `geth snapshot dump`, or append \
+         all pages of `debug_accountRange` for the same block"
+    )]
+    Pages {
+        /// The number of accounts in the dump.
+        accounts: u64,
+    },
     /// The dump cannot be read.
     #[error("cannot read the dump")]
     Read(#[source] io::Error),

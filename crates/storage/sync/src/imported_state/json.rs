@@ -1,7 +1,7 @@
 //! Streams the JSON of a dump into a [`Reader`], one scalar at a time.
 //!
-//! A dump is a sequence of JSON values. Each value is an account, an object with the state root or
-//! a map of accounts, or an array with rows of a reth table.
+//! A dump is a sequence of JSON values. Each value is an account, a map of accounts, an object with
+//! the state root or with such a map, or an array with rows of a reth table.
 
 use std::{
     cell::Cell,
@@ -9,6 +9,7 @@ use std::{
     io::{self, BufRead, Read},
 };
 
+use alloy_primitives::Address;
 use serde::de::{DeserializeSeed, Deserializer, Error, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde_json::{error::Category, value::RawValue};
 
@@ -20,16 +21,19 @@ use super::{
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
 /// Room for the quotes and the white space around a value.
 const PADDING_BYTES: usize = 1024;
+/// Maximum length of a saved JSON-RPC error in a message.
+const MAX_QUOTED_CHARS: usize = 200;
 
-/// Passes all values of a dump to `reader`.
-pub(super) fn read_dump(mut input: impl BufRead, reader: Reader<'_>) -> Result<(), DumpError> {
+/// Passes all values of a dump to `reader`. Returns whether a value names a next page.
+pub(super) fn read_dump(mut input: impl BufRead, reader: Reader<'_>) -> Result<bool, DumpError> {
     if input.fill_buf().map_err(DumpError::Read)?.starts_with(BYTE_ORDER_MARK) {
         input.consume(BYTE_ORDER_MARK.len());
     }
     let (last, budget) = (Cell::new((1, 0)), Cell::new(usize::MAX));
     let mut json =
         serde_json::Deserializer::from_reader(Tracked { input, last: &last, budget: &budget });
-    let mut stream = Stream { reader, last: &last, budget: &budget, failure: None };
+    let mut stream =
+        Stream { reader, last: &last, budget: &budget, failure: None, has_pages: false };
     // `end` fails at the first byte of another value, and does not consume that byte.
     while let Err(error) = json.end() {
         let result = match last.get() {
@@ -37,13 +41,13 @@ pub(super) fn read_dump(mut input: impl BufRead, reader: Reader<'_>) -> Result<(
             (_, b'{') => stream.expect(Shape::Top).deserialize(&mut json),
             (_, b'[') => stream.expect(Shape::Table).deserialize(&mut json),
             _ => Err(Error::custom(
-                "this is no JSON object or array. Keep log output out of the dump, and pipe a \
-                 compressed dump through its decompressor",
+                "this is no JSON object or array. Keep log output out of the dump, save it as \
+                 UTF-8, and pipe a compressed dump through its decompressor",
             )),
         };
         result.map_err(|error| stream.explain(error))?;
     }
-    Ok(())
+    Ok(stream.has_pages)
 }
 
 /// Tracks the line, which `serde_json` reports only in errors. `serde_json` reads single bytes, so
@@ -74,6 +78,7 @@ struct Stream<'r, 'p> {
     budget: &'p Cell<usize>,
     /// The reader's error, which a serde error cannot carry.
     failure: Option<DumpError>,
+    has_pages: bool,
 }
 
 impl<'r, 'p> Stream<'r, 'p> {
@@ -125,6 +130,26 @@ impl<'r, 'p> Stream<'r, 'p> {
         failure.unwrap_or_else(|| DumpError::at(line, problem.trim_end_matches(&position)))
     }
 
+    /// Reads the account that has this name in a map of accounts.
+    fn account<'de, A: MapAccess<'de>>(&mut self, map: &mut A, name: &str) -> Result<(), A::Error> {
+        let (line, mut members) = (self.line(), Members::named(name).map_err(Error::custom)?);
+        map.next_value_seed(self.expect(Shape::Members(&mut members)))?;
+        self.call(|reader| reader.account(line, members))
+    }
+
+    /// Fails if the member `error` of a JSON-RPC response has a value.
+    fn rpc_error<'de, A: MapAccess<'de>>(&self, map: &mut A) -> Result<(), A::Error> {
+        let Some(error) = self.bounded(|| map.next_value::<Option<Box<RawValue>>>())? else {
+            return Ok(());
+        };
+        let printable = error.get().chars().filter(|c| c.is_ascii_graphic() || *c == ' ');
+        let quoted: String = printable.take(MAX_QUOTED_CHARS).collect();
+        Err(Error::custom(format!(
+            "this is a saved JSON-RPC error, not a dump: {quoted}; dump the state with `geth \
+             snapshot dump`"
+        )))
+    }
+
     /// Reads the value of an account's member `name`.
     fn member<'de, A: MapAccess<'de>>(
         &mut self,
@@ -158,7 +183,7 @@ fn text(value: &RawValue) -> &str {
 
 /// The kinds of objects and arrays in a dump.
 enum Shape<'a> {
-    /// An account, or an object with `root`, `accounts` or `result`.
+    /// An account, accounts by address, or an object with `root`, `accounts`, `alloc` or `result`.
     Top,
     /// Accounts by address.
     Accounts,
@@ -178,7 +203,8 @@ impl<'de> DeserializeSeed<'de> for Expected<'_, '_, '_> {
 
     fn deserialize<D: Deserializer<'de>>(self, json: D) -> Result<(), D::Error> {
         match self.1 {
-            Shape::Top | Shape::Accounts => json.deserialize_map(self),
+            Shape::Top => json.deserialize_any(self),
+            Shape::Accounts => json.deserialize_map(self),
             Shape::Members(_) | Shape::Storage(_) => json.deserialize_option(self),
             Shape::Table | Shape::Row => json.deserialize_seq(self),
         }
@@ -189,8 +215,26 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
     type Value = ();
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let is_array = matches!(self.1, Shape::Table | Shape::Row);
-        formatter.write_str(if is_array { "an array" } else { "an object" })
+        formatter.write_str(match self.1 {
+            Shape::Table | Shape::Row => {
+                "a row of a reth table; turn an array of accounts into lines with `jq -c '.[]'`"
+            }
+            _ => "an object",
+        })
+    }
+
+    fn visit_unit<E: Error>(self) -> Result<(), E> {
+        Err(E::custom(
+            "this is a saved JSON-RPC response without a result, as reth gives: see \"State dumps\" \
+             in docs/spec/formats.md",
+        ))
+    }
+
+    fn visit_str<E: Error>(self, _: &str) -> Result<(), E> {
+        Err(E::custom(
+            "the result of this JSON-RPC response is text, as from `anvil_dumpState`: use `anvil \
+             --dump-state`",
+        ))
     }
 
     fn visit_none<E: Error>(self) -> Result<(), E> {
@@ -203,7 +247,7 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<(), A::Error> {
         let Self(stream, mut shape) = self;
-        let (start, mut top) = (stream.line(), Members::default());
+        let (start, mut top, mut is_genesis) = (stream.line(), Members::default(), false);
         while let Some(name) = stream.bounded(|| map.next_key::<String>())? {
             let line = stream.line();
             match (&mut shape, name.as_str()) {
@@ -213,11 +257,16 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
                     let value: Box<RawValue> = stream.bounded(|| map.next_value())?;
                     stream.call(|reader| reader.slots.push(line, &name, text(&value)))?;
                 }
-                (Shape::Accounts, _) => {
-                    let mut members = Members::named(&name).map_err(Error::custom)?;
-                    map.next_value_seed(stream.expect(Shape::Members(&mut members)))?;
-                    stream.call(|reader| reader.account(line, members))?;
+                (Shape::Accounts, _) => stream.account(&mut map, &name)?,
+                (_, name) if name.parse::<Address>().is_ok() => stream.account(&mut map, name)?,
+                (_, "alloc") => {
+                    is_genesis = true;
+                    map.next_value_seed(stream.expect(Shape::Accounts))?;
                 }
+                (_, "next") => {
+                    stream.has_pages |= map.next_value::<Option<IgnoredAny>>()?.is_some()
+                }
+                (_, "error") => stream.rpc_error(&mut map)?,
                 (_, "accounts") => {
                     stream.call(|reader| reader.check_root(start, &top))?;
                     map.next_value_seed(stream.expect(Shape::Accounts))?;
@@ -228,7 +277,8 @@ impl<'de> Visitor<'de> for Expected<'_, '_, '_> {
             }
         }
         match shape {
-            Shape::Top => stream.call(|reader| reader.top_object(start, top)),
+            // The `nonce` of a genesis does not belong to an account.
+            Shape::Top if !is_genesis => stream.call(|reader| reader.top_object(start, top)),
             _ => Ok(()),
         }
     }
