@@ -70,11 +70,16 @@ fn should_chown(new: (u32, u32), old: (u32, u32), is_member: bool) -> bool {
     new != old && (new.0 == 0 || (new.0 == old.0 && is_member))
 }
 
-/// Decodes the bytes and drops a byte-order mark.
-fn decode(bytes: &[u8]) -> Result<Zeroizing<String>> {
+/// Decodes the content of a text file that was read or downloaded with a size limit, and drops a
+/// byte-order mark.
+///
+/// # Errors
+/// The bytes are not text in a supported encoding.
+pub fn decode(bytes: &[u8]) -> Result<Zeroizing<String>> {
     let (text, _, is_damaged) = encoding_rs::UTF_8.decode(bytes);
     if is_damaged {
-        let what = "the file is neither UTF-8 nor UTF-16 with a byte-order mark; save it as UTF-8";
+        let what = "the file is neither UTF-8 nor UTF-16 with a byte-order mark; save it as \
+                    UTF-8, or decompress it";
         return Err(Error::new(ErrorKind::InvalidData, what));
     }
     Ok(Zeroizing::new(text.into_owned()))

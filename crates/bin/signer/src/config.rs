@@ -40,7 +40,7 @@ pub(crate) struct L1 {
     /// The `AndeConsensus` contract.
     pub(crate) consensus: Address,
     /// The most that the key's transactions may cost in 24 hours, on both chains together.
-    #[serde(default = "daily_fee_limit_gwei")]
+    #[serde(default = "daily_fee_limit_gwei", deserialize_with = "ande_util::amount::in_gwei")]
     pub(crate) daily_fee_limit_gwei: u64,
 }
 

@@ -1,36 +1,25 @@
 //! Parses and formats amounts. Ether and the stake token have 18 decimals.
 
-use alloy::primitives::{U256, utils::parse_ether};
-use eyre::{Result, bail, ensure, eyre};
+use alloy::primitives::U256;
+use ande_util::amount::{AmountError, ETHER, parse_decimal, parse_wei};
+use eyre::{Result, bail};
 
-/// Parses whole tokens, such as `1000` or `0.5`, into token wei.
+/// Parses whole tokens or ether, such as `1000` or `0.5`, or an amount with a unit, into wei.
 pub fn parse_tokens(text: &str) -> Result<U256> {
-    // alloy reads `_` as a decimal digit, and ignores anything after the last decimal.
-    let (whole, decimals) = text.split_once('.').unwrap_or((text, ""));
-    let is_plain = whole.starts_with(|c: char| c.is_ascii_digit()) || text.starts_with('.');
-    let is_plain = is_plain && decimals.bytes().all(|byte| byte.is_ascii_digit());
-    match is_plain.then(|| parse_ether(text)) {
-        Some(Ok(amount)) if !amount.is_zero() => Ok(amount),
-        Some(Ok(_)) => bail!("the amount is zero"),
-        _ => bail!("{text:?} is not a token amount such as 1000 or 0.5"),
-    }
+    positive(text, parse_wei(text, ETHER), "an amount such as 1000, 0.5 or 20gwei")
 }
 
 /// Parses whole tokens into the smallest unit of a token with these decimals, without rounding.
 pub fn parse_units(text: &str, decimals: u8) -> Result<U256> {
-    let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-    let (whole, fraction) = (whole.replace('_', ""), fraction.trim_end_matches('0'));
-    ensure!(
-        text.starts_with(|c: char| c.is_ascii_digit() || c == '.')
-            && whole.chars().chain(fraction.chars()).all(|c| c.is_ascii_digit()),
-        "{text:?} is not a token amount such as 1000 or 0.5"
-    );
-    let width = usize::from(decimals);
-    ensure!(fraction.len() <= width, "{text} has more than the token's {decimals} decimals");
-    let amount = U256::from_str_radix(&format!("0{whole}{fraction:0<width$}"), 10)
-        .map_err(|_| eyre!("the amount is too large"))?;
-    ensure!(!amount.is_zero(), "the amount is zero");
-    Ok(amount)
+    positive(text, parse_decimal(text, decimals), "a token amount such as 1000 or 0.5")
+}
+
+fn positive(text: &str, amount: Result<U256, AmountError>, form: &str) -> Result<U256> {
+    match amount {
+        Ok(U256::ZERO) => bail!("the amount is zero"),
+        Err(AmountError::Syntax) => bail!("{text:?} is not {form}"),
+        amount => Ok(amount?),
+    }
 }
 
 /// Whole tokens (or ether) in their smallest unit.
@@ -65,6 +54,8 @@ mod tests {
             assert_eq!(format_tokens(parse_tokens(text).unwrap()), text);
         }
         assert_eq!(wei("1_000"), wei("1000"));
+        assert_eq!((wei("0.5 ether"), wei("20gwei")), (wei("0.5"), "20000000000".into()));
+        assert!(parse_tokens("1.0000000000000000019").is_err(), "the amount would be rounded");
         let odd = ["1.000_5", "0.00000000000000000é", "1.000000000000000000x", "1.2.3", "1,5"];
         for text in ["", "0", "-1", "+1", "1e18", "ten", "0.0000000000000000001"].iter().chain(&odd)
         {

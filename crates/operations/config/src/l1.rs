@@ -36,13 +36,16 @@ pub struct RawL1 {
     pub timeout_ms: u64,
     /// Minimum priority fee of the node's L1 transactions, in wei per gas. The node pays the
     /// typical priority fee of recent blocks if that is higher.
+    #[serde(deserialize_with = "ande_util::amount::in_wei")]
     pub min_tip_wei: u64,
     /// Fee cap of the node's L1 transactions, in wei per gas. A transaction offers twice the base
     /// fee plus the priority fee, and more when it is replaced. While base fee and priority fee
     /// together exceed the cap, the node posts nothing.
+    #[serde(deserialize_with = "ande_util::amount::in_wei")]
     pub max_fee_wei: u64,
     /// Blob fee cap of the node's L1 transactions, in wei per blob gas. The first offer is at least
     /// 1 gwei. It doubles with each replacement, even if only the ordinary gas fee was too low.
+    #[serde(deserialize_with = "ande_util::amount::in_wei")]
     pub max_blob_fee_wei: u64,
     /// Beacon node or blob archive URLs from which the node downloads the blobs of batches, tried in order. If the
     /// list is empty, the node requests blobs from `rpc_urls`, which works only on development
@@ -217,6 +220,10 @@ mod tests {
         assert_eq!(
             fees("min_tip_wei = 1\nmax_fee_wei = 2\nmax_blob_fee_wei = 3000000000"),
             Ok(FeePolicy { min_tip: 1, max_fee: 2, max_blob_fee: 3_000_000_000 })
+        );
+        assert_eq!(
+            fees("min_tip_wei = '1wei'\nmax_fee_wei = '0.5gwei'\nmax_blob_fee_wei = '3 gwei'"),
+            Ok(FeePolicy { min_tip: 1, max_fee: 500_000_000, max_blob_fee: 3_000_000_000 })
         );
         // Meant as gwei.
         for key in ["max_fee_wei", "max_blob_fee_wei"] {

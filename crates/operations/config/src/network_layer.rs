@@ -23,6 +23,11 @@ const NAMESPACE: &str = "celestia.namespace";
 pub(super) fn apply(mut layers: Figment, file: &Path) -> Result<Figment, ConfigProblems> {
     let Ok(name) = layers.extract_inner::<String>("network") else { return Ok(layers) };
     let path = file.with_file_name(&name);
+    if ande_util::secrets::is_secret(&path) {
+        return Err(ConfigProblems(vec![
+            "network is a key or a token: name a file instead".into(),
+        ]));
+    }
     let network = NetworkFile::read(&path)
         .map_err(|error| ConfigProblems(vec![ande_primitives::with_causes(&error)]))?;
     let mut problems = Vec::new();

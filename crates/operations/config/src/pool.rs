@@ -41,6 +41,7 @@ pub struct RawPool {
     pub max_authorizations: usize,
     /// Minimum priority fee that the mempool accepts, in wei per gas. On a chain with
     /// `config.fees`, the higher of this value and the tip floor applies, so leave it at 0 there.
+    #[serde(deserialize_with = "ande_util::amount::in_wei")]
     pub min_tip: u64,
     /// Minimum increase of both the fee cap and the priority fee for replacing a transaction, in
     /// percent.

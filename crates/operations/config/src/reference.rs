@@ -17,7 +17,8 @@ const HEAD: &str = "# Configuration reference\n\n\
     of these layers overrides the one before it. In environment variables, two underscores\n\
     separate section and key: `ANDE_L1__CHAIN_ID=1` sets `chain_id` in `[l1]`. An unknown key is\n\
     an error in every layer. Relative paths start at the directory of the configuration file.\n\
-    The file that the key `network` names sets the values that all nodes share.\n\n\
+    The file that the key `network` names sets the values that all nodes share. A value in wei\n\
+    can also be text with a unit, such as `\"0.01gwei\"`.\n\n\
     `ande config show` prints each effective value and the layer that set it. `ande config check`\n\
     reports all problems. See also [Configure a node](operators/configure.md).\n";
 

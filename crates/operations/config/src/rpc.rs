@@ -127,6 +127,7 @@ pub struct RawRpc {
     pub sync_waits: usize,
     /// Priority fee that the node suggests while nearly all of the last 20 blocks are empty, in wei
     /// per gas. The node suggests `pool.min_tip` if that is higher.
+    #[serde(deserialize_with = "ande_util::amount::in_wei")]
     pub default_tip: u64,
 }
 

@@ -12,7 +12,12 @@ use std::{
 };
 
 use alloy::primitives::{Address, U256};
-use ande_client::{address::parse_address, amount::parse_units, text::plain};
+use ande_client::{
+    address::parse_address,
+    amount::{parse_tokens, parse_units},
+    text::plain,
+};
+use ande_util::amount::ETHER;
 use eyre::{Context as _, Result, ensure, eyre};
 use toml::{
     Value,
@@ -23,6 +28,10 @@ use super::file::File;
 
 /// Maximum size of the file. The longest lists need a tenth of it.
 const MAX_BYTES: u64 = 1 << 20;
+/// The most whole tokens in an amount, as a power of ten. A larger amount is plainly in wei.
+const MAX_TOKENS_EXPONENT: u8 = 15;
+/// The same for ether, of which far less exists. A larger amount is plainly in wei or gwei.
+const MAX_ETHER_EXPONENT: u8 = 10;
 
 /// The text of the file, and its problems.
 pub(super) struct Source {
@@ -101,22 +110,47 @@ impl Source {
         Address::ZERO
     }
 
-    /// Parses whole tokens or ether into wei. Without a default, the key is required.
+    /// Parses whole tokens or ether, or an amount with a unit, into wei. The name of a key in ether
+    /// ends with `_ether`. Without a default, the key is required.
     pub(super) fn amount(&self, key: &str, value: Option<&Value>, default: Option<U256>) -> U256 {
-        let amount = value.map_or(default, |value| parse_units(&digits(value)?, 18).ok());
-        amount.filter(|amount| amount.bit_len() <= 128).unwrap_or_else(|| {
-            self.problem(key, "must be an amount above 0 and below 10^20, such as 1000 or \"0.5\"");
-            default.unwrap_or_default()
-        })
+        let (unit, exponent) = match key.ends_with("_ether") {
+            true => ("ether", MAX_ETHER_EXPONENT),
+            false => ("tokens", MAX_TOKENS_EXPONENT),
+        };
+        match value.map_or(default, |value| parse_tokens(&digits(value)?).ok()) {
+            Some(amount) if amount <= power_of_ten(exponent + ETHER) => return amount,
+            Some(_) => self.wrong_unit(key, unit, exponent),
+            None => self.problem(
+                key,
+                format!("must be {unit} above 0, such as 1000, or a fraction in quotes: \"0.5\""),
+            ),
+        }
+        default.unwrap_or_default()
     }
 
     /// Parses required whole tokens into the smallest unit of a token with these decimals.
     pub(super) fn units(&self, key: &str, value: Option<&Value>, decimals: u8) -> U256 {
-        value.and_then(|value| parse_units(&digits(value)?, decimals).ok()).unwrap_or_else(|| {
-            let text = format!("must be whole tokens above 0, with at most {decimals} decimals");
-            self.problem(key, text);
-            U256::ZERO
-        })
+        match value.and_then(|value| parse_units(&digits(value)?, decimals).ok()) {
+            Some(amount) if amount <= power_of_ten(MAX_TOKENS_EXPONENT + decimals) => {
+                return amount;
+            }
+            Some(_) => self.wrong_unit(key, "tokens", MAX_TOKENS_EXPONENT),
+            None => self.problem(
+                key,
+                format!(
+                    "must be whole tokens above 0, with at most {decimals} decimals, and in quotes \
+                     if it has any"
+                ),
+            ),
+        }
+        U256::ZERO
+    }
+
+    fn wrong_unit(&self, key: &str, unit: &str, exponent: u8) {
+        self.problem(
+            key,
+            format!("is above 10^{exponent}: write whole {unit}, not a smaller unit"),
+        );
     }
 
     /// Checks the length of a list, and returns its elements with their keys. `what` describes them.
@@ -151,6 +185,10 @@ impl Source {
     fn line_at(&self, offset: usize) -> usize {
         1 + self.text.bytes().take(offset).filter(|byte| *byte == b'\n').count()
     }
+}
+
+fn power_of_ten(exponent: u8) -> U256 {
+    U256::from(10).pow(U256::from(exponent))
 }
 
 /// Returns the text of a number that is written with or without quotes.

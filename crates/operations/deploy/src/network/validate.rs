@@ -2,14 +2,19 @@
 
 use std::path::Path;
 
+use alloy::primitives::U128;
 use ande_client::amount::wei;
 use ande_config::{NetworkSettings, RawData};
 use ande_l1::Finality;
 use ande_preflight::REACHABLE_GAS_LIMIT;
-use ande_primitives::fees::{FeeSchedule, MIN_SCHEDULED_GAS_LIMIT};
+use ande_primitives::{
+    fees::MIN_SCHEDULED_GAS_LIMIT,
+    forks::{Parameter, Unit},
+};
 use ande_sync::GenesisStateFile;
+use ande_util::amount::{WEI, parse_wei};
 use eyre::Result;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 
 use super::{
     bridge, epochs,
@@ -31,6 +36,10 @@ const MAX_TIMELOCK_HOURS: u64 = 14 * 24;
 const MAX_CHAIN_ID: u64 = 4_503_599_627_370_476;
 /// With a longer batch interval, forced transactions and deposits are late.
 const MAX_BATCH_INTERVAL_MS: u64 = 1_200_000;
+/// A lower price per gas without a unit is plainly meant as gwei, not as wei.
+const MIN_BARE_PRICE: u128 = 1_000;
+/// A lower reserve without a unit is plainly meant as ether or gwei, not as wei.
+const MIN_BARE_RESERVE: u128 = 1_000_000_000_000;
 
 /// Reads and checks the file. The source serves the later checks against L1.
 ///
@@ -140,19 +149,44 @@ fn settings(source: &Source, file: &File) -> NetworkSettings {
 fn fees(source: &Source, file: &File) -> Map<String, Value> {
     let mut fees = Map::new();
     for (name, value) in file.fees.iter().flatten() {
-        // A string keeps its precision in every JSON reader.
-        let (key, value) = (format!("fees.{name}"), Value::from(digits(value)));
-        // These keys of a schedule's entry are not parameters.
-        if ["time", "enabled", "version", "surplusTo"].contains(&name.as_str()) {
-            source.problem(&key, "is unknown here; see docs/reference/network-file.md");
-        } else if let Err(error) =
-            FeeSchedule::default().with_fees(&json!([{ "time": 0, name: value }]), 0)
-        {
-            source.problem(&key, format!("is invalid: {error}"));
+        match fee_value(name, &digits(value).unwrap_or_default()) {
+            // A string keeps its precision in every JSON reader.
+            Ok(value) => drop(fees.insert(name.clone(), value.into())),
+            Err(problem) => source.problem(&format!("fees.{name}"), problem),
         }
-        fees.insert(name.clone(), value);
     }
     fees
+}
+
+/// Returns the value of a fee parameter as the genesis has it, or the problem.
+fn fee_value(name: &str, text: &str) -> Result<String, String> {
+    let parameter = Parameter::from_name(name).filter(|parameter| parameter.is_of_fees());
+    let parameter = parameter.ok_or("is unknown here; see docs/reference/network-file.md")?;
+    let (unit, min_bare) = match parameter {
+        Parameter::Reserve => ("ether", MIN_BARE_RESERVE),
+        _ => ("gwei", MIN_BARE_PRICE),
+    };
+    // A plain number keeps its text, because `verify` compares the genesis.
+    let plain = text.parse::<U128>().ok().filter(|_| !text.is_empty()).map(|it| it.to::<u128>());
+    let (value, text) = match (parameter.unit(), plain) {
+        (Unit::Wei, Some(wei)) if (1..min_bare).contains(&wei) => {
+            return Err(format!(
+                "is only {wei} wei: write \"{wei}{unit}\", or \"{wei}wei\" if you mean that"
+            ));
+        }
+        (_, Some(value)) => (value, text.to_owned()),
+        (Unit::Wei, None) => {
+            let wei = parse_wei(text, WEI).ok().and_then(|wei| u128::try_from(wei).ok());
+            let wei = wei.ok_or(format!(
+                "must be whole wei, or an amount with its unit in quotes, such as \"0.01{unit}\""
+            ))?;
+            (wei, wei.to_string())
+        }
+        (Unit::Seconds, None) => return Err("must be a whole number of seconds".into()),
+        (Unit::Millis, None) => return Err("must be a whole number of milliseconds".into()),
+        (Unit::Number | Unit::Place, None) => return Err("must be a whole number".into()),
+    };
+    parameter.check(value).map(|()| text).map_err(|error| format!("is invalid: {error}"))
 }
 
 fn owner(source: &Source, table: &file::Owner, roles: &mut Roles<'_>) -> Owner {
@@ -227,5 +261,36 @@ fn token(
         name: source.text("stake_token.name", name.as_deref().unwrap_or_default(), 31),
         symbol: source.text("stake_token.symbol", symbol.as_deref().unwrap_or_default(), 11),
         grants,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fee_parameters_take_units_or_the_problem_shows_the_form() {
+        for (name, text, value) in [
+            ("minFee", "0.01gwei", "10000000"),
+            ("minFee", "0x989680", "0x989680"),
+            ("minFee", "1wei", "1"),
+            ("maxL1Tip", "0", "0"),
+            ("reserve", "20 ether", "20000000000000000000"),
+            ("doubling", "60", "60"),
+        ] {
+            assert_eq!(fee_value(name, text).as_deref(), Ok(value));
+        }
+        for (name, text, words) in [
+            ("minFee", "", "such as \"0.01gwei\""),
+            ("minFee", "0.01", "such as \"0.01gwei\""),
+            ("minFee", "1", "write \"1gwei\", or \"1wei\""),
+            ("minFee", "1ether", "is invalid"),
+            ("reserve", "2", "write \"2ether\""),
+            ("notice", "1m", "a whole number of seconds"),
+            ("gasLimit", "30000000", "is unknown"),
+        ] {
+            let problem = fee_value(name, text).unwrap_err();
+            assert!(problem.contains(words), "{name} = {text}: {problem}");
+        }
     }
 }

@@ -55,7 +55,9 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("sponsor.delay_seconds", "59"),
         ("sponsor.max_fee_ether", "'0.00009'"),
         ("sponsor.daily_limit_ether", "'0.00008'"),
+        ("bridge.deposit_cap_ether", "1_000_000_000_000_000_000"),
         ("fees.minFee", "0"),
+        ("fees.maxL1Tip", "0.05"),
         ("fees.surplusTo", &json!(one).to_string()),
     ] {
         team.set(key, value);
@@ -83,7 +85,9 @@ async fn wrong_values_are_reported_together_and_nothing_is_sent() {
         ("delay_seconds", "sponsor.delay_seconds must be a whole number from 60 to 3600"),
         ("max_fee_ether", "sponsor.max_fee_ether must be at least 0.0001"),
         ("daily_limit_ether", "sponsor.daily_limit_ether must be from sponsor.max_fee_ether"),
+        ("deposit_cap", "bridge.deposit_cap_ether is above 10^10: write whole ether"),
         ("minFee", "fees.minFee is invalid"),
+        ("maxL1Tip", "fees.maxL1Tip must be whole wei, or an amount with its unit in quotes"),
         ("surplusTo", "fees.surplusTo is unknown"),
     ];
     assert_problems(&team, &team.error("apply", &l1), &wrong);
