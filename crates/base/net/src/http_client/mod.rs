@@ -1,11 +1,11 @@
 //! Shared setup of ANDE's outgoing HTTP clients: TLS, proxies, timeouts and response size limits.
 //!
-//! [`builder`], [`within`] and [`for_rpc`] configure a `reqwest` client for endpoints that the
-//! operator names. Such a client never sends a `Referer` header, because endpoint URLs often
-//! contain API keys. [`body()`] and [`json_body`] are the only readers of responses: they stop at a
-//! size limit, and `clippy.toml` forbids the alternatives. [`json_rpc`] calls methods on top of
-//! them, and [`response_limit`] has each method's limit. Code that builds its own client calls
-//! [`install_tls`] first. [`is_loopback`] and [`is_public`] classify the address of a server.
+//! Every client starts from [`base`]. It sends a `User-Agent` header, accepts gzip, and never sends
+//! a `Referer` header, because endpoint URLs often contain API keys. [`builder`], [`within`] and
+//! [`for_rpc`] add the settings for endpoints that the operator names. [`body()`] and [`json_body`]
+//! are the only readers of responses: they stop at a limit of decompressed bytes, and `clippy.toml`
+//! forbids the alternatives. [`json_rpc`] calls methods on top of them, and [`response_limit`] has
+//! each method's limit. [`is_loopback`] and [`is_public`] classify the address of a server.
 
 mod body;
 pub mod json_rpc;
@@ -24,6 +24,9 @@ pub use self::{
 /// Timeout of a command's request to an Ethereum JSON-RPC endpoint.
 pub const RPC_ANSWER: Duration = Duration::from_secs(60);
 
+/// The firewalls of providers and of file hosts reject requests without this header.
+const USER_AGENT: &str = concat!("ande/", env!("CARGO_PKG_VERSION"));
+
 /// Installs `ring` as the TLS provider, because the default provider would add a second C library.
 /// Call this before creating a client. Further calls do nothing.
 pub fn install_tls() {
@@ -38,13 +41,18 @@ pub fn install_tls() {
     });
 }
 
+/// Starts a client with the settings that all of ANDE's clients share.
+pub fn base() -> ClientBuilder {
+    install_tls();
+    // After a redirect, a `Referer` header would leak an API key in the URL path.
+    Client::builder().user_agent(USER_AGENT).referer(false)
+}
+
 /// Starts a client for endpoints that the operator names. The client uses the environment's proxy
 /// unless all `urls` are loopback addresses. The addresses of one host name share the `connect`
 /// timeout.
 pub fn builder<'a>(urls: impl IntoIterator<Item = &'a Url>, connect: Duration) -> ClientBuilder {
-    install_tls();
-    // After a redirect, a `Referer` header would leak an API key in the URL path.
-    let builder = Client::builder().connect_timeout(connect).referer(false);
+    let builder = base().connect_timeout(connect);
     if urls.into_iter().all(|url| url.host_str().is_some_and(is_loopback)) {
         builder.no_proxy()
     } else {

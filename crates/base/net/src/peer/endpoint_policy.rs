@@ -88,8 +88,9 @@ impl EndpointPolicy {
     /// # Errors
     /// [`PeerError::Setup`] when the system gives no randomness or certificates.
     pub fn http_client(&self, connect: Duration) -> Result<reqwest::Client, PeerError> {
-        crate::http_client::install_tls();
-        reqwest::Client::builder()
+        crate::http_client::base()
+            // Nodes do not compress responses, so no peer can make this node decompress any.
+            .no_gzip()
             .connect_timeout(connect)
             .dns_resolver(self.clone())
             .tcp_nodelay(true)

@@ -7,12 +7,13 @@ use std::{
 };
 
 use ande_rpc::delay::{DelayProof, MAX_PROOF_BYTES};
+use ande_util::text_file::decode;
 use eyre::{Context as _, Result, ensure, eyre};
 use serde::Serialize;
 
 use crate::text::plain;
 
-/// Reads a file of at most [`MAX_PROOF_BYTES`].
+/// Reads a text file of at most [`MAX_PROOF_BYTES`], and returns it as UTF-8.
 pub fn read(file: &Path) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     File::open(file)
@@ -23,7 +24,8 @@ pub fn read(file: &Path) -> Result<Vec<u8>> {
         "{} exceeds the limit of {MAX_PROOF_BYTES} bytes; pass a file that `ande tx` has written",
         file.display()
     );
-    Ok(bytes)
+    let text = decode(&bytes).wrap_err_with(|| format!("cannot read {}", file.display()))?;
+    Ok(text.as_bytes().to_vec())
 }
 
 /// Reads a proof of delay, without verifying it.
@@ -46,4 +48,18 @@ pub fn check_new(file: &Path) -> Result<()> {
 pub fn write(file: &Path, content: &impl Serialize) -> Result<()> {
     let json = serde_json::to_string_pretty(content)? + "\n";
     fs::write(file, json).wrap_err_with(|| format!("cannot write {}", file.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn files_of_notepad_and_powershell_are_read() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        for saved in [&b"\xef\xbb\xbf{}"[..], b"\xff\xfe{\0}\0"] {
+            fs::write(&file, saved).unwrap();
+            assert_eq!(read(file.path()).unwrap(), b"{}");
+        }
+    }
 }

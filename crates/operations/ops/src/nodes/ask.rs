@@ -33,7 +33,7 @@ impl Asked {
 /// Creates a client that ignores proxy variables, for the local node and for hosts that the node
 /// reaches directly.
 pub fn direct_client(timeout: Duration) -> reqwest::Result<reqwest::Client> {
-    reqwest::Client::builder().timeout(timeout).no_proxy().build()
+    ande_net::http_client::base().timeout(timeout).no_proxy().build()
 }
 
 /// Queries the status of all `urls` concurrently.

@@ -65,7 +65,7 @@ impl Registered {
             (allowed.await, endpoint)
         });
         // A redirect could lead into the operator's network too.
-        let mut http = reqwest::Client::builder().timeout(timeout).redirect(Policy::none());
+        let mut http = ande_net::http_client::base().timeout(timeout).redirect(Policy::none());
         let (mut allowed, mut skipped) = (Vec::new(), Vec::new());
         for (checked, endpoint) in join_all(checked).await {
             match checked {

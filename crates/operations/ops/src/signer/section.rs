@@ -4,8 +4,11 @@ use std::path::Path;
 
 use ande_config::{NodeConfig, Overrides};
 use ande_signing::remote_signer::{Endpoint, SignerConfig};
-use ande_util::text_file::{read_text, replace_text};
-use eyre::{Result, WrapErr as _};
+use ande_util::{
+    secrets::toml_error,
+    text_file::{read_text, replace_text},
+};
+use eyre::{Result, WrapErr as _, eyre};
 use toml_edit::{DocumentMut, Item, Table, value};
 
 /// A changed configuration that has passed validation.
@@ -17,7 +20,8 @@ pub(super) struct Edit<'a> {
 impl<'a> Edit<'a> {
     /// Prepares a file that has this signer, or none.
     pub(super) fn new(file: &'a Path, signer: Option<&SignerConfig>) -> Result<Self> {
-        let mut document: DocumentMut = read_text(file)?.parse()?;
+        let document = read_text(file)?.parse::<DocumentMut>();
+        let mut document = document.map_err(|error| eyre!(toml_error(&error)))?;
         match signer {
             Some(signer) => drop(document.insert("signer", Item::Table(section(signer)))),
             None => drop(document.remove("signer")),

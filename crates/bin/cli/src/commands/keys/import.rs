@@ -114,9 +114,10 @@ impl Source {
                 Ok((ande_signing::keys::read_secret(file)?, file.into()))
             }
             _ => {
-                let mut text = Zeroizing::new(String::new());
+                let mut bytes = Zeroizing::new(Vec::new());
                 let mut input = std::io::stdin().lock().take(MAX_INPUT);
-                input.read_to_string(&mut text).wrap_err("standard input")?;
+                input.read_to_end(&mut bytes).wrap_err("standard input")?;
+                let text = ande_util::text_file::decode(&bytes).wrap_err("standard input")?;
                 Ok((text, "standard input".into()))
             }
         }

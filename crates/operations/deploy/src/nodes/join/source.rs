@@ -4,6 +4,7 @@ use std::{fmt, path::PathBuf, str::FromStr, time::Duration};
 
 use ande_config::NetworkFile;
 use ande_net::http_client::{MAX_REPORT_BYTES, body, is_loopback, parsed_size};
+use ande_util::text_file::decode;
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
@@ -77,16 +78,14 @@ async fn download(url: &Url) -> Result<String> {
     read_document(http.get(url.clone()), NetworkFile::MAX_BYTES).await
 }
 
-/// Downloads a genesis or a network file, and removes its byte order mark. `limit` counts only
+/// Downloads a genesis or a network file, and decodes it like a local file. `limit` counts only
 /// bytes, so that every file that a node accepts from its disk can also be downloaded.
 pub(super) async fn read_document(get: reqwest::RequestBuilder, limit: usize) -> Result<String> {
-    let bytes = body(get.send().await?.error_for_status()?, limit).await?;
+    let mut text = decode(&body(get.send().await?.error_for_status()?, limit).await?)?;
     ensure!(
-        parsed_size(&bytes) <= MAX_REPORT_BYTES.max(MAX_PARSED_FACTOR * bytes.len()),
+        parsed_size(text.as_bytes()) <= MAX_REPORT_BYTES.max(MAX_PARSED_FACTOR * text.len()),
         "it has too many JSON values for a file of {} bytes; check the URL, or use another server",
-        bytes.len()
+        text.len()
     );
-    let mut text = String::from_utf8(bytes)?;
-    text.drain(..text.len() - text.trim_start_matches('\u{feff}').len());
-    Ok(text)
+    Ok(std::mem::take(&mut *text))
 }
