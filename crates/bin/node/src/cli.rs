@@ -7,8 +7,8 @@ use std::{
     sync::atomic::{AtomicUsize, Ordering},
 };
 
-use ande_config::{NodeConfig, Overrides, genesis_hash};
-use ande_membership::{check_fallback, present};
+use ande_config::{NodeConfig, Overrides};
+use ande_membership::present;
 use ande_preflight::{check_libraries, configured_admin_token, remarks};
 use ande_primitives::with_causes;
 use ande_sync::{rebuild_state, rewind};
@@ -21,6 +21,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::{
     LONG_VERSION,
+    check::check_start,
     error::{EXIT_CODES, NodeError},
     node::{self, Sockets},
     restart,
@@ -92,7 +93,7 @@ struct Cli {
         default_value = "node.toml"
     )]
     config: PathBuf,
-    /// Check configuration and keys, then exit
+    /// Check the configuration, the keys and the stored data as a start would, then exit
     #[arg(long)]
     check_config: bool,
     /// Accept a `[cluster.fallback]` that this node lacks the data to verify; a fallback that fails
@@ -214,8 +215,7 @@ async fn rewind_only(config: &NodeConfig, block: u64, force: bool) -> Result<(),
 #[allow(clippy::print_stdout, reason = "the answer of --check-config belongs on standard output")]
 async fn check_only(config: &NodeConfig) -> Result<(), NodeError> {
     let keys = node::Keys::read(config)?;
-    let genesis = genesis_hash(config)?;
-    check_fallback(config).await?;
+    let genesis = check_start(config, &keys).await?;
     println!("configuration is usable");
     println!("genesis   {genesis}");
     match keys.signer() {

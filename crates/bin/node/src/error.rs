@@ -113,9 +113,6 @@ pub enum NodeError {
         /// The first height of the contracts.
         first: Height,
     },
-    /// A node has an attester key, but its chain has no bridge.
-    #[error("attester.key is set, but the genesis has no bridge: remove the [attester] section")]
-    AttesterWithoutBridge,
     /// An attester cannot use the stored blocks.
     #[error(transparent)]
     AttesterHistory(#[from] HistoryError),
@@ -166,7 +163,6 @@ impl NodeError {
             | Self::Client(_)
             | Self::Celestia(_)
             | Self::NeedsState { .. }
-            | Self::AttesterWithoutBridge
             | Self::AttesterHistory(HistoryError::Untrusted { .. }) => EXIT_CONFIG,
             Self::Store(_)
             | Self::Reader(_)
@@ -228,6 +224,10 @@ fn preflight_exit_code(error: &PreflightError) -> u8 {
         | E::Timing(_)
         | E::Client(_)
         | E::Celestia(_)
+        | E::OtherChain { .. }
+        | E::AttesterWithoutBridge
+        | E::SharedPort { .. }
+        | E::ForeignAddress { .. }
         | E::UnsafeSettings(_) => EXIT_CONFIG,
         E::Store(_) | E::UnsafeContract(_) | E::DataLayer(_) => EXIT_FAILURE,
     }

@@ -35,6 +35,7 @@
 //! * A node that detects bridge fraud stops taking blocks but keeps running, so that it can raise
 //!   alerts and serve proofs (`ande-bridge`).
 
+mod check;
 mod cli;
 mod error;
 mod node;

@@ -91,6 +91,7 @@ pub(crate) fn main() -> ExitCode {
 
 fn show(directory: &Directory, json: bool) -> Result<()> {
     let config = directory.config()?;
+    network::check_listen(&config)?;
     let store = KeyStore::open(&config, directory)?;
     let (id, validator) = (directory.identity()?.id(), store.load()?.map(|key| key.address()));
     validator.map(|key| Guards::inspect(key, &config, directory)).transpose()?;

@@ -14,6 +14,7 @@ use crate::{
     directory::{CONFIG, Directory, IDENTITY},
     guards::Guards,
     key_store::KeyStore,
+    network,
 };
 
 #[derive(Debug, Args)]
@@ -67,6 +68,7 @@ impl Init {
         let is_key_wanted = self.new_key;
         let config = self.into_config()?;
         config.check()?;
+        network::check_listen(&config)?;
         config.password_file.as_deref().map(read_password).transpose()?;
         let store = KeyStore::open(&config, directory)?;
         let created = DirBuilder::new().recursive(true).mode(0o700).create(&directory.0);
@@ -81,7 +83,9 @@ impl Init {
             // The key has never voted, so its first node need not skip a height.
             let (domain, _) = config.domains().swap_remove(0);
             Guards::open(key, &config, directory)?.get_or_create(domain.separator(), None)?;
-        } else if store.load()?.is_none() {
+        } else if let Some(key) = store.load()? {
+            Guards::inspect(key.address(), &config, directory)?;
+        } else {
             store.check_import()?;
         }
         let header = "# The settings are described in docs/validators/remote-signer.md.";

@@ -28,6 +28,15 @@ const MAX_CONNECTIONS: usize = 32;
 
 type Shared = Arc<Mutex<Service>>;
 
+/// Checks that this machine has the IP address of `listen`. A running signer may hold the port.
+pub(crate) fn check_listen(config: &Config) -> Result<()> {
+    let Some(address) = config.listen else { return Ok(()) };
+    let mut any_port = address;
+    any_port.set_port(0);
+    let bound = std::net::TcpListener::bind(any_port).map(drop);
+    bound.wrap_err_with(|| format!("cannot listen on {address}; use 0.0.0.0 for all addresses"))
+}
+
 /// Starts the tasks that serve nodes. They end only by a panic.
 pub(crate) async fn start(
     config: &Config,

@@ -37,6 +37,8 @@ pub(crate) struct Service {
     fees: SignedFees,
     /// The last failure of the disk or the token, until a claim finds that both work.
     fault: Option<String>,
+    /// The reason why slashing protection rejected the last vote of the lease holder, if it did.
+    rejected_vote: Option<String>,
 }
 
 impl Service {
@@ -56,6 +58,7 @@ impl Service {
             lease: Lease::resume(holder_file.read(), Instant::now()),
             fees: SignedFees::default(),
             fault: None,
+            rejected_vote: None,
             config,
             directory,
             store,
@@ -108,7 +111,14 @@ impl Service {
                 self.guard(&request)?.close_votes(*era, *height).await?;
                 Response::Done
             }
-            Call::Vote(vote) => signed(self.guard(&request)?.sign_vote(vote).await)?,
+            Call::Vote(vote) => {
+                let signature = self.guard(&request)?.sign_vote(vote).await;
+                self.rejected_vote = match &signature {
+                    Err(error @ SignError::Refused { .. }) => Some(error.to_string()),
+                    _ => None,
+                };
+                signed(signature)?
+            }
             Call::Checkpoint(it) => signed(self.guard(&request)?.sign_checkpoint(it).await)?,
             Call::Engine { tag, message } => {
                 signed(self.guard(&request)?.sign_engine(tag, message).await)?
@@ -126,12 +136,17 @@ impl Service {
             Some(_) => self.usable(request).err(),
             None => self.domain(request).err(),
         };
+        let active_node = self.lease.active_node(Instant::now()).map(str::to_owned);
+        let rejection = active_node.as_ref().and(self.rejected_vote.as_ref()).map(|reason| {
+            format!("the last vote was rejected: {reason}; see docs/runbooks/AndeSignerRejects.md")
+        });
+        let problem = problem.map(|problem| problem.to_string());
         Status {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             validator: self.guards.as_ref().map(|guards| guards.key.address()),
             key_store: self.store.kind().to_owned(),
-            active_node: self.lease.active_node(Instant::now()).map(str::to_owned),
-            problem: problem.map(|problem| problem.to_string()).or_else(|| self.fault.clone()),
+            active_node,
+            problem: problem.or_else(|| self.fault.clone()).or(rejection),
         }
     }
 
@@ -163,6 +178,7 @@ impl Service {
         if let Verdict::Free(reason) = verdict {
             self.holder_file.write(request.process).wrap_err("cannot record the lease")?;
             self.lease.grant(claimant, claim.clone(), Instant::now());
+            self.rejected_vote = None;
             info!(node = ?claim.node, reason, "serving a node");
         }
         Ok(Response::Done)

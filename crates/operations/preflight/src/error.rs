@@ -1,5 +1,7 @@
 //! The reasons why a check fails.
 
+use std::{net::SocketAddr, path::PathBuf};
+
 use alloy_primitives::Address;
 use ande_config::{ConfigError, GenesisFileError, data_layer::OpenError};
 use ande_consensus_api::DataLayerError;
@@ -26,6 +28,37 @@ pub enum PreflightError {
     /// The database failed.
     #[error("the database cannot be used")]
     Store(#[from] StoreError),
+    /// The data directory belongs to another chain.
+    #[error("{dir} holds the chain with {stored}, but the configuration has {configured}")]
+    OtherChain {
+        /// The data directory.
+        dir: PathBuf,
+        /// The identity of its chain.
+        stored: String,
+        /// The identity of the configured chain.
+        configured: String,
+    },
+    /// A node has an attester key, but its chain has no bridge.
+    #[error("attester.key is set, but the genesis has no bridge: remove the [attester] section")]
+    AttesterWithoutBridge,
+    /// Two listeners have the same port.
+    #[error("{first} and {second} both use port {port}")]
+    SharedPort {
+        /// The key of one listener.
+        first: &'static str,
+        /// The key of the other listener.
+        second: &'static str,
+        /// The port.
+        port: u16,
+    },
+    /// A listener has the IP address of another machine.
+    #[error("{key} = {address} is not an address of this machine: use 0.0.0.0 to listen on all")]
+    ForeignAddress {
+        /// The key of the listener.
+        key: &'static str,
+        /// Its address.
+        address: SocketAddr,
+    },
     /// A key or token file cannot be used.
     #[error(transparent)]
     Key(#[from] KeyFileError),

@@ -2,9 +2,11 @@
 
 use std::time::Duration;
 
+use alloy::primitives::U256;
 use ande_ops::doctor::{Doctor, Findings, Severity};
+use ande_util::amount::{ETHER, parse_wei};
 use clap::Args;
-use eyre::Result;
+use eyre::{Result, eyre};
 use humantime::parse_duration;
 use serde_json::json;
 
@@ -28,12 +30,17 @@ pub(crate) struct DoctorArgs {
     /// Minimum free disk space for the data directory, in MiB
     #[arg(long, value_name = "MIB", default_value_t = 2_048)]
     min_free: u64,
-    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin
-    #[arg(long, value_name = "MILLI", default_value_t = 50)]
-    min_balance: u64,
+    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin, or with a
+    /// unit such as 0.05ether
+    #[arg(long, value_name = "MILLI", default_value = "50", value_parser = parse_balance)]
+    min_balance: U256,
     /// Timeout for each request
     #[arg(long, value_name = "TIME", default_value = "3s", value_parser = parse_duration)]
     timeout: Duration,
+}
+
+fn parse_balance(text: &str) -> Result<U256> {
+    parse_wei(text, ETHER - 3).map_err(|error| eyre!("{error}; write 50 or 0.05ether"))
 }
 
 impl DoctorArgs {

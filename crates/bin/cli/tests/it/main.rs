@@ -27,5 +27,6 @@ mod removal;
 mod repair;
 mod responses;
 mod safe;
+mod start_checks;
 mod status;
 mod validator;

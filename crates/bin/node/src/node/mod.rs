@@ -100,6 +100,7 @@ pub(crate) async fn run(
         memory_bound_mib = memory::bound(&config) >> 20,
         "starting"
     );
+    ande_preflight::check_ports(&config)?;
     let listeners = Listeners::bind(&config, sockets)?;
     let Shutdown { asked, stop, .. } = shutdown.clone();
     let data_dir = config.data_dir.clone();
@@ -148,9 +149,7 @@ async fn assemble(
     switch_guard(&configured, &config, keys.local_validator())?;
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
-    if config.attester.is_some() && genesis.bridge().is_none() {
-        return Err(NodeError::AttesterWithoutBridge);
-    }
+    ande_preflight::check_attester(&config, &genesis)?;
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
     AttesterHistory(&storage.store).check(config.attester.as_ref()).await?;

@@ -12,8 +12,11 @@ use std::{
 use alloy::primitives::Address;
 use ande_config::Mode;
 use ande_execution::{EvmGenesis, ImportedState};
-use ande_primitives::NodeId;
-use ande_signing::keys::{ADMIN_TOKEN_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE};
+use ande_primitives::{Domain, NodeId};
+use ande_signing::{
+    keys::{ADMIN_TOKEN_FILE, NODE_KEY_FILE, VALIDATOR_KEY_FILE},
+    slashing_protection::inspect_guard,
+};
 use ande_sync::GenesisStateFile;
 use ande_util::text_file::read_text;
 use eyre::{Context as _, Result, bail, ensure};
@@ -105,6 +108,8 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
         let dir = dir.join(&name);
         let keys = NodeKeys::load_or_create(&dir)?;
         let (signer, node_id) = (keys.address(), keys.node_id());
+        let guard = dir.join(VALIDATOR_KEY_FILE).with_added_extension("guard");
+        inspect_guard(&guard, signer, &Domain::new(0, Address::ZERO, chain.chain_id()))?;
         machines.push(Machine {
             name,
             dir,
@@ -115,11 +120,8 @@ pub fn init_machines(dir: &Path, options: &MachinesOptions) -> Result<Vec<Machin
         });
     }
     let source = options.genesis.as_ref().unwrap_or(&of_first).with_file_name(ImportedState::FILE);
-    for machine in &machines {
-        if let Some(file) = GenesisStateFile::beside(&machine.dir.join(GENESIS_FILE), &chain) {
-            file.copy_from(&source)?;
-        }
-    }
+    let state_file = |it: &Machine| GenesisStateFile::beside(&it.dir.join(GENESIS_FILE), &chain);
+    GenesisStateFile::copy(&source, &Vec::from_iter(machines.iter().filter_map(state_file)))?;
     share_admin_token(&machines)?;
     let member = |it: &Machine| {
         (it.signer, it.node_id, it.endpoint.as_str().trim_end_matches('/').to_owned())

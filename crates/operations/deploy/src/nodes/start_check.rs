@@ -1,11 +1,14 @@
-//! Predicts from L1 whether a node would start with a configuration.
+//! Predicts from L1 and from its stored data whether a node would start with a configuration.
 
+use alloy::primitives::Address;
 use ande_client::text::note;
 use ande_config::NodeConfig;
 use ande_l1::{DeploymentError, Timing, check_timing};
-use ande_preflight::PreflightError;
+use ande_membership::chain_identity;
+use ande_preflight::{PreflightError, check_chain_identity, check_slashing_protection};
 use ande_primitives::with_causes;
-use eyre::{Result, bail};
+use ande_store::ChainReader;
+use eyre::{Result, WrapErr as _, bail};
 
 /// Runs the node's start-up checks of L1. Problems with which a node still starts are only noted.
 ///
@@ -22,6 +25,24 @@ pub async fn check_node_starts(config: &NodeConfig) -> Result<()> {
         None => {}
     }
     Ok(())
+}
+
+/// Checks the files that an earlier node has left in the directory of a new one. `validator` is
+/// the address of the new node's validator key.
+pub(super) async fn check_stored_data(
+    config: &NodeConfig,
+    validator: Option<Address>,
+) -> Result<()> {
+    let checked = async {
+        let validator = validator.filter(|_| config.keys.guard.exists());
+        validator.map(|key| check_slashing_protection(config, key)).transpose()?;
+        if let Some(chain) = ChainReader::find(&config.data_dir).await? {
+            let configured = chain_identity(config, ande_config::genesis_hash(config)?);
+            check_chain_identity(config, *chain.identity(), configured)?;
+        }
+        eyre::Ok(())
+    };
+    checked.await.wrap_err("a node would not start in this directory; choose another --dir")
 }
 
 /// A failed start-up check of L1, with its reason.

@@ -6,7 +6,7 @@ use alloy::primitives::B256;
 use ande_bridge::FraudLog;
 use ande_client::text::printable;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
-use ande_membership::{chain_identity, has_fallback};
+use ande_membership::chain_identity;
 use ande_primitives::Era;
 use ande_store::{ChainReader, StoreError, lock_holder};
 use ande_sync::{Forks, LastFailure};
@@ -38,17 +38,9 @@ async fn check_chain(
 ) -> Result<(), StoreError> {
     let Some(chain) = ChainReader::find(&config.data_dir).await? else { return Ok(()) };
     let (stored, configured) = (*chain.identity(), chain_identity(config, genesis));
-    // The contracts of a data directory change when the node enters the next phase.
-    let may_differ = config.later_contract.is_some() || has_fallback(config);
-    if stored.genesis_hash != genesis || (stored != configured && !may_differ) {
-        findings.fault(
-            "data-of-other-chain",
-            format!(
-                "{} holds the chain with {stored}, but the configuration has {configured}",
-                config.data_dir.display()
-            ),
-            "correct chain.genesis, [l1] or data_dir",
-        );
+    if let Err(error) = ande_preflight::check_chain_identity(config, stored, configured) {
+        let remedy = "correct chain.genesis, [l1] or data_dir";
+        findings.fault("data-of-other-chain", whole(&error), remedy);
     }
     chain.tip().await?;
     if let Ok(Genesis::Evm(genesis, _)) = Genesis::read(config)

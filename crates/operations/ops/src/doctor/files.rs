@@ -4,6 +4,7 @@ use std::fs::{File, TryLockError};
 
 use alloy::primitives::{Address, B256};
 use ande_config::{Genesis, KeyConfig, NodeConfig};
+use ande_execution::EvmGenesis;
 use ande_primitives::NodeId;
 use ande_signing::{
     keys::KeyFileError,
@@ -131,12 +132,11 @@ fn key_file(error: &KeyFileError, findings: &mut Findings) {
 pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B256> {
     match Genesis::read(config) {
         Ok(genesis) => {
-            if let Genesis::Evm(genesis, _) = &genesis
-                && let Some(Err(error)) =
-                    GenesisStateFile::locate(config, genesis).map(|it| it.check())
-            {
-                let remedy = "only a first start and a rebuild of the state need that file";
-                findings.warning("genesis-state", whole(&error), remedy);
+            if let Err(error) = ande_preflight::check_attester(config, &genesis) {
+                findings.fault("config-value", whole(&error), "only a bridge needs attesters");
+            }
+            if let Genesis::Evm(genesis, _) = &genesis {
+                state_file(config, genesis, findings);
             }
             Some(genesis.payload().hash())
         }
@@ -151,11 +151,32 @@ pub(super) fn genesis(config: &NodeConfig, findings: &mut Findings) -> Option<B2
     }
 }
 
+/// Checks the state file of a genesis that continues another chain.
+fn state_file(config: &NodeConfig, genesis: &EvmGenesis, findings: &mut Findings) {
+    if let Err(error) = GenesisStateFile::check_start(config, genesis) {
+        let remedy = "this node has no state yet, and will not start until this is fixed";
+        findings.fault("genesis-state", whole(&error), remedy);
+    } else if let Some(Err(error)) = GenesisStateFile::locate(config, genesis).map(|it| it.check())
+    {
+        let remedy = "only a first start and a rebuild of the state need that file";
+        findings.warning("genesis-state", whole(&error), remedy);
+    }
+}
+
 /// Reports a slashing protection file that the node would reject, or one that is locked although
 /// this node is not running, which means that another process signs with the key.
-pub(super) fn guard(config: &NodeConfig, running: bool, findings: &mut Findings) {
-    let path = &config.keys.guard;
-    match config.keys.validator_file().map(|_| check_guard(path)) {
+pub(super) fn guard(
+    configured: &NodeConfig,
+    keys: &Identities,
+    running: bool,
+    findings: &mut Findings,
+) {
+    let path = &configured.keys.guard;
+    let check = |_| match keys.validator {
+        Some(key) => ande_preflight::check_slashing_protection(configured, key),
+        None => check_guard(path),
+    };
+    match configured.keys.validator_file().map(check) {
         Some(Err(error @ GuardError::Io { .. })) => findings.warning(
             "guard-file",
             whole(&error),

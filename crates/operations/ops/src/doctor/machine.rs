@@ -45,8 +45,8 @@ pub(super) fn disk(config: &NodeConfig, min_free_mib: u64, findings: &mut Findin
              (StateDirectory)",
         );
     }
-    if let Ok(disk) = rustix::fs::statvfs(there) {
-        let free = disk.f_bavail.saturating_mul(disk.f_frsize) >> 20;
+    if let Ok(bytes) = ande_util::disk::free_bytes(there) {
+        let free = bytes >> 20;
         if free < min_free_mib {
             findings.fault(
                 "disk-space",

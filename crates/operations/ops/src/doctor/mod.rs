@@ -32,8 +32,8 @@ use crate::{config::present_with_members, nodes::direct_client};
 pub struct Doctor {
     /// Minimum free disk space for the data directory, in MiB.
     pub min_free: u64,
-    /// Minimum L1 balance of the batch poster, in thousandths of the L1's native coin.
-    pub min_balance: u64,
+    /// Minimum L1 balance of the batch poster, in wei.
+    pub min_balance: U256,
     /// Timeout for each request.
     pub timeout: Duration,
 }
@@ -55,14 +55,15 @@ impl Doctor {
                     "correct or remove the fallback's [[cluster]] section",
                 );
             }
-            let config = present_with_members(config.clone()).await.unwrap_or(config);
-            self.examine(&config, &mut findings).await;
+            let now = present_with_members(config.clone()).await;
+            self.examine(&config, now.as_ref().unwrap_or(&config), &mut findings).await;
         }
         findings.0.sort_by_key(|finding| finding.severity);
         findings
     }
 
-    async fn examine(&self, config: &NodeConfig, findings: &mut Findings) {
+    /// `configured` has all phases of the chain, and `config` is the phase of the next block.
+    async fn examine(&self, configured: &NodeConfig, config: &NodeConfig, findings: &mut Findings) {
         let keys = files::keys(config, findings);
         let genesis = files::genesis(config, findings);
         if let Some(genesis) = genesis {
@@ -82,7 +83,7 @@ impl Doctor {
         } else {
             data::silent_node(config, findings);
         }
-        files::guard(config, running, findings);
+        files::guard(configured, &keys, running, findings);
         if let Err(error) = ande_preflight::check_libraries(config).await {
             findings.fault(
                 "libraries",
@@ -100,14 +101,13 @@ impl Doctor {
             self.compare_settings(config, &keys, findings).await;
             return members(&direct, config, &keys, findings).await;
         }
-        let balance = U256::from(self.min_balance) * U256::from(10u64).pow(U256::from(15u64));
         if let Some(genesis) = genesis
             && chain::settlement(&client_for(&config.l1.rpc_urls), config, genesis, findings).await
         {
             chain::validator(&direct, config, &keys, running, findings).await;
             self.compare_settings(config, &keys, findings).await;
             signer::funds(config, findings).await;
-            chain::poster(config, &keys, balance, findings).await;
+            chain::poster(config, &keys, self.min_balance, findings).await;
             l1_endpoints::check(config, keys.poster, findings).await;
             bridge::check(&direct, config, keys.attester, findings).await;
         }

@@ -1,6 +1,6 @@
 //! Checks of listeners, advertised addresses and external services.
 
-use std::{collections::BTreeMap, io::ErrorKind, net::IpAddr};
+use std::{io::ErrorKind, net::IpAddr};
 
 use ande_client::provider::local_url;
 use ande_config::NodeConfig;
@@ -28,28 +28,11 @@ pub(super) async fn running(
 
 /// Reports ports that are in use, configured twice, or exposed publicly.
 pub(super) async fn listeners(config: &NodeConfig, running: bool, findings: &mut Findings) {
-    // Only validators join the consensus network.
-    let consensus = config.keys.validator.is_some().then_some(("p2p.listen", config.p2p.listen));
-    let others = [
-        ("rpc.listen", config.rpc.listen),
-        ("rpc.ws_listen", config.rpc.ws_listen),
-        ("ops.listen", config.ops_listen),
-    ];
-    let mut ports: BTreeMap<u16, &str> = BTreeMap::new();
-    for (key, address) in consensus.into_iter().chain(others) {
-        if address.port() != 0
-            && let Some(other) = ports.insert(address.port(), key)
-        {
-            findings.fault(
-                "port-twice",
-                format!("{other} and {key} both use port {}", address.port()),
-                "give each listener its own port",
-            );
-            continue;
-        }
-        if running {
-            continue;
-        }
+    if let Err(error) = ande_preflight::check_ports(config) {
+        findings.fault("port-twice", whole(&error), "give each listener its own port");
+    }
+    for (key, address) in ande_preflight::listen_addresses(config).into_iter().filter(|_| !running)
+    {
         if let Err(error) = TcpListener::bind(address).await {
             let remedy = match error.kind() {
                 ErrorKind::AddrInUse => {

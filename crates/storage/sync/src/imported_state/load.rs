@@ -11,13 +11,13 @@ use alloy_primitives::B256;
 use ande_config::{ExecutorConfig, NodeConfig};
 use ande_execution::{
     EvmConfig, EvmGenesis, ImportedState,
-    state::{StateEntry, StateError, StateStore, load_genesis},
+    state::{StateEntry, StateError, StateHasher, StateStore, load_genesis},
 };
 use ande_util::file_error::FileError;
 use tracing::info;
 
 use super::{StateFileError, file::EntryReader};
-use crate::data_dir::remove_whole;
+use crate::data_dir::{remove_whole, state_dir};
 
 /// Interval between progress messages.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
@@ -71,16 +71,44 @@ impl GenesisStateFile {
         self.open()?.try_for_each(|entry| entry.map(drop))
     }
 
-    /// Creates the file as a copy of `source`, unless the right file exists already. The node
-    /// verifies the entries when it loads them.
+    /// Checks a node's state file as its next start would, and changes nothing. Only a node without
+    /// a state loads the file, so this reads the file only on such a node.
     ///
     /// # Errors
-    /// `source` is missing or of another state, or the copy cannot be written.
-    pub fn copy_from(&self, source: &Path) -> Result<(), StateFileError> {
-        if self.check().is_ok() {
-            return Ok(());
+    /// The start would reject the file.
+    pub fn check_start(config: &NodeConfig, genesis: &EvmGenesis) -> Result<(), StateFileError> {
+        let has_state = match fs::read_dir(state_dir(&config.data_dir)) {
+            Ok(mut entries) => entries.next().is_some(),
+            // The node may run as another user.
+            Err(error) => error.kind() == io::ErrorKind::PermissionDenied,
+        };
+        let file = Self::locate(config, genesis).filter(|_| !has_state);
+        file.map_or(Ok(()), |file| file.verify_with(genesis))
+    }
+
+    /// Verifies the file, and the root of block 0, which also has the accounts of `alloc`.
+    pub(super) fn verify_with(&self, genesis: &EvmGenesis) -> Result<(), StateFileError> {
+        let mut hasher = StateHasher::default();
+        for entry in genesis.entries(self.open()?) {
+            hasher.push(&entry?)?;
         }
-        Self { path: source.to_owned(), root: self.root }.check()?;
+        let (found, expected) = (hasher.finish()?.state_root, genesis.header().state_root);
+        if found == expected { Ok(()) } else { Err(StateFileError::OtherAlloc { found, expected }) }
+    }
+
+    /// Replaces each of `files` that is missing or damaged with a verified copy of `source`. All
+    /// files must be of one state.
+    ///
+    /// # Errors
+    /// `source` is missing, damaged or of another state, or a copy cannot be written.
+    pub fn copy(source: &Path, files: &[Self]) -> Result<(), StateFileError> {
+        let needed: Vec<_> = files.iter().filter(|file| file.verify().is_err()).collect();
+        let Some(first) = needed.first() else { return Ok(()) };
+        Self { path: source.to_owned(), root: first.root }.verify()?;
+        needed.iter().try_for_each(|file| file.copy_from(source))
+    }
+
+    fn copy_from(&self, source: &Path) -> Result<(), StateFileError> {
         let part = self.path.with_added_extension("part");
         // `fs::copy` would also copy the permissions, which are private for a temporary file.
         let copied = File::create(&part)
@@ -104,14 +132,20 @@ impl GenesisStateFile {
 
     /// Loads block 0 into the state database, unless the database has a state already.
     pub(crate) fn load_if_empty(&self, settings: &EvmConfig) -> Result<(), StateFileError> {
-        let EvmConfig { genesis, dir, state } = settings;
+        let EvmConfig { dir, state, .. } = settings;
         // The caller reports a database that cannot be opened.
         if !StateStore::open(dir, state.clone()).is_ok_and(|store| store.genesis().is_none()) {
             return Ok(());
         }
-        let reader = self.open()?;
         // An interrupted load may have left entries of another file.
         remove_whole(dir).map_err(FileError::when("remove", dir))?;
+        // `check_start` would take the remains of a failed load for a state.
+        self.load(settings).inspect_err(|_| drop(remove_whole(dir)))
+    }
+
+    fn load(&self, settings: &EvmConfig) -> Result<(), StateFileError> {
+        let EvmConfig { genesis, dir, state } = settings;
+        let reader = self.open()?;
         info!(file = %self.path.display(), "loading the imported state");
         let (mut accounts, mut slots, mut reported) = (0_u64, 0_u64, Instant::now());
         let entries = genesis.entries(reader).inspect(|entry| {

@@ -152,7 +152,20 @@ fn every_format_and_order_gives_the_same_state_file() {
         storage.insert(B256::repeat_byte(9), B256::ZERO);
         json!({ "address": address, "nonce": format!("{nonce:#x}"), "balance": balance, "code": code, "storage": storage }).to_string()
     });
+    let alloc: serde_json::Map<_, _> = state
+        .keys()
+        .zip(&lines[1..])
+        .map(|(address, line)| (address.to_string(), serde_json::from_str(line).unwrap()))
+        .collect();
+    let page = |skip, next: Value| {
+        let accounts: serde_json::Map<_, _> =
+            alloc.clone().into_iter().skip(skip).take(3).collect();
+        json!({ "result": { "accounts": accounts, "next": next }, "error": null }).to_string()
+    };
     for dump in [
+        json!(alloc).to_string(),
+        json!({ "config": {}, "nonce": "0x42", "alloc": alloc }).to_string(),
+        page(0, json!("0x01")) + &page(3, Value::Null),
         format!("\u{feff}{}\r\n\r\n", reversed.join("\r\n")),
         geth(&state, true).join("\n"),
         // A balance above 2^64 as a JSON number.
@@ -184,7 +197,19 @@ fn a_bad_dump_is_rejected_with_its_line_and_leaves_no_file() {
     for (dump, words) in [
         (whole[..whole.len() - 9].to_owned(), "line 7: the dump ends in the middle"),
         (lines[..6].join("\n"), "the 5 accounts of the dump have the state root"),
-        (String::new(), "the 0 accounts of the dump"),
+        (String::new(), "no account in a form that the import knows"),
+        (format!(r#"{{"state":[{}]}}"#, lines[1]), "no account in a form that the import knows"),
+        (format!("[{}]", lines[1]), "turn an array of accounts into lines"),
+        (
+            format!(r#"{{"result":{{"accounts":{{"{}":{}}},"next":"0x01"}}}}"#, at(1), lines[1]),
+            "`debug_dumpBlock` returns only the first page",
+        ),
+        (
+            r#"{"id":1,"error":{"message":"no"}}"#.to_owned(),
+            r#"error, not a dump: {"message":"no"}"#,
+        ),
+        (r#"{"id":1,"result":null}"#.to_owned(), "response without a result"),
+        (r#"{"id":1,"result":"0x1f8b"}"#.to_owned(), "use `anvil --dump-state`"),
         (edited(2, r#""nonce":7"#, r#""nonce":8"#), "the 6 accounts of the dump"),
         (
             edited(1, &root.to_string(), &B256::ZERO.to_string()),
@@ -274,6 +299,10 @@ fn alloc_is_laid_over_the_state_and_a_node_loads_only_the_right_file() {
     let rejected = |genesis: &Value, words: &str| {
         let error = load(dir, genesis).unwrap_err();
         assert!(error.contains(words), "{words}: {error}");
+        assert!(!dir.join("state").exists(), "the failed load looks like a state");
+        let genesis = EvmGenesis::from_json(&genesis.to_string()).unwrap();
+        let checked = GenesisStateFile::beside(file, &genesis).unwrap().verify_with(&genesis);
+        assert_eq!(with_causes(&checked.unwrap_err()), error);
     };
     let whole = fs::read(file).unwrap();
     fs::remove_file(file).unwrap();

@@ -40,8 +40,11 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
     assert_eq!((&network["contracts"]["bridge"], &named["root"]), (&Value::Null, &json!(root)));
 
     let (text, state) = (team.read("network.json"), fs::read(team.path("genesis.state")).unwrap());
+    let cut = state[..state.len() - 9].to_vec();
     let files = Router::new().route("/{dir}/network.json", get(async || text));
     let files = files.route("/whole/genesis.state", get(async || state));
+    let served = cut.clone();
+    let files = files.route("/cut/genesis.state", get(async || served));
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let server = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, files).into_future());
@@ -49,9 +52,14 @@ async fn an_imported_state_is_launched_without_a_bridge_and_reaches_every_node()
     let join = |from: &str, dir| {
         team.ande(&["init", "follower", "--network", from, "--l1-rpc", &l1.url(), "--dir", dir])
     };
-    let error = join(&format!("{server}/partial/network.json"), "none").unwrap_err();
-    assert_contains(&error, &["cannot get the state file"]);
-    assert!(!team.path("none").exists());
+    for (dir, cause) in [("partial", "404"), ("cut", "is damaged")] {
+        let error = join(&format!("{server}/{dir}/network.json"), "none").unwrap_err();
+        assert_contains(&error, &["cannot get the state file", cause]);
+        assert!(!team.path("none").exists());
+    }
+    // An interrupted transfer has left half of the file, which `init` replaces.
+    fs::create_dir(team.path("copied")).unwrap();
+    fs::write(team.path("copied/genesis.state"), cut).unwrap();
     for (from, dir) in
         [("network.json", "copied"), (&format!("{server}/whole/network.json"), "downloaded")]
     {

@@ -28,7 +28,7 @@ pub use self::{
 };
 use super::{
     node_config::CONFIG_FILE,
-    start_check::{StartProblem, start_problem},
+    start_check::{StartProblem, check_stored_data, start_problem},
 };
 use crate::genesis::GENESIS_FILE;
 
@@ -94,6 +94,7 @@ pub async fn join(node: &NewNode, endpoints: &Endpoints, dir: &Path) -> Result<J
         }
     };
     let keys = keys(role, dir)?;
+    check_stored_data(&config, keys.validator).await?;
     let joined = Joined::new(network.as_ref(), &config, role, keys, file.clone()).await?;
     fs::rename(&unchecked, &file).wrap_err_with(|| format!("cannot write {}", file.display()))?;
     draft.keep();
