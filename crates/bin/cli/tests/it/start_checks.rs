@@ -77,15 +77,17 @@ impl Node {
     }
 
     #[track_caller]
-    fn assert_usable(&self) {
-        self.checks(&[]).map(Result::unwrap);
+    fn assert_usable(&self, env: &[(&str, &str)]) {
+        for checked in self.checks(env) {
+            checked.unwrap();
+        }
     }
 }
 
 #[test]
 fn a_cut_state_file_is_found_until_the_node_has_a_state() {
     let node = Node::new();
-    node.assert_usable();
+    node.assert_usable(&[]);
     let cut = |file: PathBuf| {
         let whole = fs::read(&file).unwrap();
         fs::write(file, &whole[..whole.len() - 9]).unwrap();
@@ -93,14 +95,14 @@ fn a_cut_state_file_is_found_until_the_node_has_a_state() {
     cut(node.file("genesis.state"));
     node.assert_rejected(&[], "genesis.state is damaged");
     node.ande(INIT, &[]).unwrap();
-    node.assert_usable();
+    node.assert_usable(&[]);
 
     fs::remove_file(node.file("genesis.state")).unwrap();
     node.assert_rejected(&[], "genesis.state does not exist");
     cut(node.0.path().join("moved/genesis.state"));
     assert!(node.ande(INIT, &[]).unwrap_err().contains("moved/genesis.state is damaged"));
     fs::create_dir_all(node.file("data/state/keyspaces")).unwrap();
-    node.assert_usable();
+    node.assert_usable(&[]);
 }
 
 #[tokio::test]
@@ -123,7 +125,7 @@ async fn the_files_of_another_key_or_chain_are_found() {
         assert!(node.ande(INIT, &[]).unwrap_err().contains(words));
     }
     protect(&own, 424_242);
-    node.assert_usable();
+    node.assert_usable(&[]);
 
     let other = ChainIdentity {
         l1_chain_id: 0,
@@ -146,5 +148,5 @@ fn unusable_settings_are_found_and_no_key_is_printed() {
     node.assert_rejected(&[("ANDE_RPC__LISTEN", "192.0.2.1:8545")], "rpc.listen = 192.0.2.1:8545");
     node.assert_rejected(&[("ANDE_POOL__MIN_TIP", "0.01")], "such as \"0.01gwei\"");
     node.assert_rejected(&[("ANDE_NETWORK", &"ab".repeat(32))], "network is a key or a token");
-    node.checks(&[("ANDE_POOL__MIN_TIP", "0.01gwei")]).map(Result::unwrap);
+    node.assert_usable(&[("ANDE_POOL__MIN_TIP", "0.01gwei")]);
 }
