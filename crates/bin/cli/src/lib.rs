@@ -17,8 +17,8 @@
 //! - Private keys and passwords are never arguments, because all local users can see arguments.
 //! - Text from other nodes and from the validator registry is untrusted. Control characters are
 //!   replaced or escaped before it is printed.
-//! - The `validator` and `bridge` commands simulate each call before they send it, and sign it
-//!   again only after a block has included a different transaction with the same nonce.
+//! - Commands simulate each call before they send it, and sign it with a second nonce only after a
+//!   confirmed block has given the first nonce to a different call.
 //!
 //! # Modules
 //!

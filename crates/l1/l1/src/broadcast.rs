@@ -11,7 +11,6 @@ use crate::{
     Broadcast, L1Client, L1Error, SizeLimit, Standing, classify_refusal,
     endpoint::{Endpoint, SizeCheck, is_silent},
     endpoints::{Endpoints, SLOW_ENDPOINT_WAIT, next_before},
-    log_span::is_throttled,
     size_limit::{is_too_large, request_bytes},
 };
 
@@ -104,8 +103,9 @@ impl Endpoints {
         }
         let bytes = request_bytes(raw);
         let (params, upload) = ((raw.clone(),), self.upload_time(bytes));
-        let sent = endpoint.ask_large(self.chain_id(), "eth_sendRawTransaction", &params, upload);
-        let sent: Result<B256, _> = sent.await;
+        let send =
+            || endpoint.ask_large(self.chain_id(), "eth_sendRawTransaction", &params, upload);
+        let sent: Result<B256, _> = self.retrying(send).await;
         let error = match sent {
             Ok(_) => {
                 endpoint.set_rejection(hash, None);
@@ -125,7 +125,7 @@ impl Endpoints {
                 _ => Response::Known,
             };
         }
-        if !is_silent(&error) && !is_throttled(&error) {
+        if !is_silent(&error) {
             endpoint.set_rejection(hash, Some(error.clone()));
         }
         Response::Failed(error)

@@ -25,6 +25,15 @@ use crate::{
 /// byte, but the offsets of an array can all point to the same long string.
 const MAX_DECODED_FACTOR: usize = 4;
 
+/// Returns the limits for decoding this ABI data from an endpoint. alloy's default allows 1 GiB.
+#[must_use]
+pub fn decoder_limits(data: &[u8]) -> AbiDecoderConfig {
+    AbiDecoderConfig::new().memory_limit(MAX_DECODED_FACTOR * data.len())
+}
+
+/// The chain ID of a client that accepts an endpoint of any chain.
+pub const ANY_CHAIN: u64 = 0;
+
 /// Asks the settlement chain over several endpoints. A question goes to one of them, and to the next
 /// when that has no answer; of a client [`by_majority`](Self::by_majority) it goes to all, and only
 /// what more than half of the configured endpoints answer is believed. Clones share the connections.
@@ -44,6 +53,19 @@ impl L1Client {
         Ok(Self { endpoints, by_majority: false })
     }
 
+    /// Creates the client of a command, for L1 or for the rollup. It waits out rate limits, repeats
+    /// lost requests, and reads no state from before a receipt that the process has seen. `report`
+    /// tells the user what it waits for.
+    #[must_use]
+    pub fn for_command(http: reqwest::Client, url: &Url, chain_id: u64, report: fn(&str)) -> Self {
+        let endpoints = Arc::new(Endpoints::for_command(http, url, chain_id, report));
+        Self { endpoints, by_majority: false }
+    }
+
+    pub(crate) fn report(&self, text: &str) {
+        self.endpoints.report(text);
+    }
+
     /// The same client, believing only what a majority of the endpoints says about blocks, calls,
     /// code and logs.
     #[must_use]
@@ -52,7 +74,8 @@ impl L1Client {
     }
 
     /// Makes this client, its clones and their [`BlobSource`](crate::BlobSource)s retry a rate
-    /// limited read for up to three minutes. For commands that a failed read would abort.
+    /// limited read for up to three minutes, and a lost one a few times. For commands that a failed
+    /// read would abort.
     pub fn wait_out_rate_limits(&self) {
         *self.endpoints.backoff() = Some(Backoff::default());
     }
@@ -88,7 +111,19 @@ impl L1Client {
         P: Params,
         R: Answer,
     {
-        self.endpoints.retrying(|| self.endpoints.first(method, &params)).await
+        match self.pinned(method, &params).await? {
+            Some(pinned) => Box::pin(self.send_until_known(method, &pinned)).await,
+            None => self.send(method, &params).await,
+        }
+    }
+
+    /// Like [`request`](Self::request), but leaves the parameters as they are.
+    pub(crate) async fn send<P: Params, R: Answer>(
+        &self,
+        method: &'static str,
+        params: &P,
+    ) -> Result<R, L1Error> {
+        self.endpoints.retrying(|| self.endpoints.first(method, params)).await
     }
 
     async fn read<P, R>(&self, method: &'static str, params: P) -> Result<R, L1Error>
@@ -160,11 +195,12 @@ impl L1Client {
         if data.is_empty() && !C::SIGNATURE.is_empty() && C::abi_decode_returns(&data).is_err() {
             return Err(L1Error::NoCode(to));
         }
-        let limits = AbiDecoderConfig::new().memory_limit(MAX_DECODED_FACTOR * data.len());
-        C::abi_decode_returns_with_config(&data, limits).map_err(|error| L1Error::WrongAnswer {
-            address: to,
-            call: C::SIGNATURE,
-            reason: bounded(&error.to_string()),
+        C::abi_decode_returns_with_config(&data, decoder_limits(&data)).map_err(|error| {
+            L1Error::WrongAnswer {
+                address: to,
+                call: C::SIGNATURE,
+                reason: bounded(&error.to_string()),
+            }
         })
     }
 
@@ -245,6 +281,16 @@ impl L1Client {
         Ok(nonce.to::<u64>())
     }
 
+    /// Returns the nonce that follows the account's transactions in the endpoint's mempool.
+    ///
+    /// # Errors
+    /// See [`request`](Self::request).
+    pub async fn pending_nonce(&self, address: Address) -> Result<u64, L1Error> {
+        let nonce: U64 =
+            self.request("eth_getTransactionCount", (address, BlockNumberOrTag::Pending)).await?;
+        Ok(nonce.to::<u64>())
+    }
+
     /// Transactions of an account up to a block.
     ///
     /// # Errors
@@ -260,7 +306,12 @@ impl L1Client {
     /// # Errors
     /// See [`request`](Self::request).
     pub async fn receipt(&self, hash: B256) -> Result<Option<TransactionReceipt>, L1Error> {
-        self.request("eth_getTransactionReceipt", (hash,)).await
+        let receipt: Option<TransactionReceipt> =
+            self.request("eth_getTransactionReceipt", (hash,)).await?;
+        if let Some(block) = receipt.as_ref().and_then(|it| it.block_number) {
+            self.saw_receipt_in(block);
+        }
+        Ok(receipt)
     }
 
     /// A transaction in a block or in the pool.

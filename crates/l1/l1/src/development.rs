@@ -5,8 +5,13 @@
 
 use alloy::{providers::Provider, transports::TransportResult};
 
+use crate::L1Client;
+
+/// Number of blocks, including its own, that a command's transaction needs on a public L1.
+const CONFIRMATIONS: u64 = 3;
 /// The default chain IDs of anvil and Hardhat, and of `geth --dev`.
-const CHAIN_IDS: [u64; 2] = [31_337, 1_337];
+const CHAIN_IDS: [u64; 2] = [31_337, GETH_DEV];
+const GETH_DEV: u64 = 1_337;
 /// How `web3_clientVersion` begins on the simulators, which can run with any chain ID.
 const SIMULATORS: [&str; 2] = ["anvil/", "HardhatNetwork/"];
 
@@ -24,9 +29,22 @@ pub async fn is_development_chain(l1: &impl Provider) -> TransportResult<bool> {
     if is_development_chain_id(l1.get_chain_id().await?) {
         return Ok(true);
     }
+    Ok(is_simulator(l1).await)
+}
+
+async fn is_simulator(l1: &impl Provider) -> bool {
     // Some providers do not serve this method. `anvil_nodeInfo` can make anvil 1.7.1 hang.
     let version = l1.get_client_version().await.unwrap_or_default();
-    Ok(SIMULATORS.iter().any(|name| version.starts_with(name)))
+    SIMULATORS.iter().any(|name| version.starts_with(name))
+}
+
+impl L1Client {
+    /// Returns the confirmations that a command's transaction needs, including its own block. The
+    /// simulators and `geth --dev` have no reorgs, and may mine only when a transaction arrives.
+    pub async fn confirmations(&self) -> u64 {
+        let is_local = self.chain_id() == GETH_DEV || is_simulator(&self.provider()).await;
+        if is_local { 1 } else { CONFIRMATIONS }
+    }
 }
 
 #[cfg(test)]

@@ -15,13 +15,15 @@ use alloy::{
     transports::{RpcError, TransportErrorKind},
 };
 use ande_contracts::Reverted;
+use ande_net::http_client::TooLarge;
 use serde::{Serialize, de::DeserializeOwned};
 use tracing::{info, warn};
 use url::Url;
 
 use crate::{
-    L1Error, SizeLimit,
-    transport::{cause, oversized_response, rpc_client, source},
+    ANY_CHAIN, L1Error, SizeLimit,
+    rate_limit::RateLimit,
+    transport::{cause, rpc_client, source},
 };
 
 /// Maximum length of an endpoint's error message that is kept.
@@ -30,6 +32,10 @@ const MAX_MESSAGE: usize = 300;
 pub(crate) const NO_RESPONSE: &str = "no response within";
 /// Prefix of the error reason for an oversized response, which [`LogSpan`](crate::LogSpan) matches.
 pub(crate) const TOO_LARGE: &str = "the response is too large";
+/// Prefix of the error reason for a rate limit.
+pub(crate) const RATE_LIMITED: &str = "the endpoint limits the request rate";
+/// Prefix of the error reason for a connection that broke during a request.
+const DISCONNECTED: &str = "the connection broke";
 
 /// Parameters of a request.
 pub trait Params: Serialize + Clone + core::fmt::Debug + Send + Sync + Unpin {}
@@ -83,6 +89,8 @@ pub(crate) struct Memory {
     pub(crate) size: SizeCheck,
     /// Hashes of recently rejected transactions with their errors, newest first.
     pub(crate) rejections: VecDeque<(B256, L1Error)>,
+    /// The delay that the last rate limit asked for.
+    pub(crate) retry_after: Duration,
 }
 
 #[derive(Debug)]
@@ -103,7 +111,11 @@ impl Endpoint {
     pub(crate) fn new(url: &Url, timeout: Duration) -> Result<Self, L1Error> {
         let http = ande_net::http_client::builder([url], timeout).build();
         let http = http.map_err(|error| L1Error::NoClient(cause(&error)))?;
-        Ok(Self {
+        Ok(Self::with_http(http, url, timeout))
+    }
+
+    pub(crate) fn with_http(http: reqwest::Client, url: &Url, timeout: Duration) -> Self {
+        Self {
             shown: without_secrets(url),
             client: rpc_client(http, url.clone()),
             timeout,
@@ -111,7 +123,7 @@ impl Endpoint {
             standing: AtomicU8::new(Standing::Agrees as u8),
             requests: AtomicU64::new(0),
             memory: Mutex::default(),
-        })
+        }
     }
 
     /// Scheme, host and port.
@@ -179,7 +191,7 @@ impl Endpoint {
         params: &P,
         upload: Duration,
     ) -> Result<R, L1Error> {
-        if !self.checked.load(Ordering::Relaxed) {
+        if chain_id != ANY_CHAIN && !self.checked.load(Ordering::Relaxed) {
             let got: U64 = self.send("eth_chainId", ()).await?;
             let got = got.to::<u64>();
             if got != chain_id {
@@ -192,7 +204,7 @@ impl Endpoint {
             self.checked.store(true, Ordering::Relaxed);
         }
         let answer = self.send_large(method, params.clone(), upload).await;
-        if answer.as_ref().is_err_and(is_silent) {
+        if answer.as_ref().is_err_and(|error| is_silent(error) && !is_throttled(error)) {
             self.checked.store(false, Ordering::Relaxed);
         }
         answer
@@ -229,7 +241,10 @@ impl Endpoint {
             RpcError::ErrorResp(payload) => match payload.as_revert_data() {
                 Some(data) => L1Error::Reverted(Reverted::decode(data)),
                 // Some endpoints report a revert without data as an ordinary error.
-                None if payload.code == 3 || payload.message == "execution reverted" => {
+                None if payload.code == 3
+                    || payload.message == "execution reverted"
+                    || payload.data.as_ref().is_some_and(|it| it.get().to_lowercase().contains("revert")) =>
+                {
                     L1Error::Reverted(Reverted::decode(Bytes::new()))
                 }
                 None => {
@@ -241,11 +256,19 @@ impl Endpoint {
                 unreachable(format!("HTTP status {}", error.status))
             }
             RpcError::DeserError { err, .. } => unreachable(format!("malformed response: {err}")),
-            _ if let Some(error) = oversized_response(&error) => unreachable(format!(
-                "{TOO_LARGE} to read within {} bytes, the limit for {method}; use another endpoint",
-                error.limit
+            _ if let Some(TooLarge { limit, .. }) = source(&error) => unreachable(format!(
+                "{TOO_LARGE} to read within {limit} bytes, the limit for {method}; use another endpoint"
             )),
-            _ if let Some(error) = source(&error) => unreachable(cause(error)),
+            _ if let Some(limit) = source::<RateLimit>(&error) => {
+                self.memory().retry_after = limit.retry_after;
+                unreachable(limit.to_string())
+            }
+            _ if let Some(error) = source::<reqwest::Error>(&error) => {
+                unreachable(match error.is_connect() || error.is_timeout() {
+                    true => cause(error),
+                    false => format!("{DISCONNECTED}: {}", cause(error)),
+                })
+            }
             other => unreachable(other.to_string()),
         })
     }
@@ -254,6 +277,17 @@ impl Endpoint {
 /// Whether an error means that the endpoint gave no usable response.
 pub(crate) const fn is_silent(error: &L1Error) -> bool {
     matches!(error, L1Error::Unreachable { .. } | L1Error::WrongChainId { .. })
+}
+
+/// Whether an error is a rate limit, which does not depend on the request.
+pub(crate) fn is_throttled(error: &L1Error) -> bool {
+    matches!(error, L1Error::Unreachable { reason, .. } if reason.starts_with(RATE_LIMITED))
+}
+
+/// Whether an error comes from a gateway that has lost one request, so that a retry may succeed.
+pub(crate) fn is_dropped(error: &L1Error) -> bool {
+    matches!(error, L1Error::Unreachable { reason, .. }
+        if reason.starts_with(DISCONNECTED) || reason.starts_with("HTTP status 5"))
 }
 
 /// Scheme, host and port: paths, queries and user names of endpoints often carry API keys.

@@ -1,6 +1,7 @@
 //! The endpoints of the settlement chain: a request to the first that works, to all, to a majority.
 
 use std::{
+    collections::HashSet,
     sync::{
         Mutex, MutexGuard, PoisonError,
         atomic::{AtomicUsize, Ordering},
@@ -10,6 +11,7 @@ use std::{
 
 use alloy::primitives::U64;
 use ande_contracts::Reverted;
+use ande_net::http_client::RPC_ANSWER;
 use futures::{StreamExt as _, stream::FuturesUnordered};
 use tokio::time::{Instant, timeout_at};
 use url::Url;
@@ -17,14 +19,29 @@ use url::Url;
 use crate::{
     L1Error,
     backoff::Backoff,
-    endpoint::{Answer, Endpoint, EndpointStatus, Params, Standing, is_silent},
-    log_span::{is_pruned, is_throttled},
+    endpoint::{
+        Answer, Endpoint, EndpointStatus, Params, Standing, is_dropped, is_silent, is_throttled,
+    },
+    log_span::is_pruned,
     quorum::{agreed, largest, majority_of},
     transport::transfer_time,
 };
 
 /// Time that the remaining endpoints get once a majority has responded.
 pub(crate) const SLOW_ENDPOINT_WAIT: Duration = Duration::from_secs(1);
+/// Number of retries of a request that a gateway has lost. Their delays double.
+const MAX_DROPPED_RETRIES: u32 = 4;
+const FIRST_RETRY_DELAY: Duration = Duration::from_millis(100);
+
+/// The state of a client that serves a command.
+#[derive(Debug)]
+pub(crate) struct Command {
+    pub(crate) url: Url,
+    /// Tells the user what the command waits for.
+    report: fn(&str),
+    /// The texts that the user has been told.
+    reported: Mutex<HashSet<String>>,
+}
 
 #[derive(Debug)]
 pub(crate) struct Endpoints {
@@ -33,6 +50,7 @@ pub(crate) struct Endpoints {
     chain_id: u64,
     /// `None` if a request fails at a rate limit without waiting.
     backoff: Mutex<Option<Backoff>>,
+    pub(crate) command: Option<Command>,
 }
 
 impl Endpoints {
@@ -41,7 +59,32 @@ impl Endpoints {
             return Err(L1Error::NoEndpoint);
         }
         let list = urls.iter().map(|url| Endpoint::new(url, timeout)).collect::<Result<_, _>>()?;
-        Ok(Self { list, current: AtomicUsize::new(0), chain_id, backoff: Mutex::new(None) })
+        let (current, backoff) = Default::default();
+        Ok(Self { list, current, chain_id, backoff, command: None })
+    }
+
+    pub(crate) fn for_command(
+        http: reqwest::Client,
+        url: &Url,
+        chain_id: u64,
+        report: fn(&str),
+    ) -> Self {
+        Self {
+            list: vec![Endpoint::with_http(http, url, RPC_ANSWER)],
+            current: AtomicUsize::new(0),
+            chain_id,
+            backoff: Mutex::new(Some(Backoff::default())),
+            command: Some(Command { url: url.clone(), report, reported: Mutex::default() }),
+        }
+    }
+
+    /// Tells the user of a command what it waits for. Each text is shown once.
+    pub(crate) fn report(&self, text: &str) {
+        if let Some(Command { report, reported, .. }) = &self.command
+            && reported.lock().unwrap_or_else(PoisonError::into_inner).insert(text.to_owned())
+        {
+            report(text);
+        }
     }
 
     pub(crate) fn iter(&self) -> core::slice::Iter<'_, Endpoint> {
@@ -57,19 +100,29 @@ impl Endpoints {
         self.backoff.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Repeats a request while it is rate limited, if the client is set to wait.
+    /// Repeats a request that was rate limited or lost, if the client is set to wait.
     pub(crate) async fn retrying<R, F>(&self, request: impl Fn() -> F) -> Result<R, L1Error>
     where
         F: Future<Output = Result<R, L1Error>>,
     {
+        let mut dropped = 0;
         loop {
             let response = request().await;
-            let delay = self.backoff().as_mut().and_then(|backoff| {
-                if response.as_ref().is_err_and(is_throttled) {
-                    return backoff.next_delay(Duration::ZERO);
+            let delay = self.backoff().as_mut().and_then(|backoff| match &response {
+                Err(error) if is_throttled(error) => {
+                    self.report("waiting, because the endpoint limits the request rate");
+                    let asked =
+                        self.list.iter().map(|it| std::mem::take(&mut it.memory().retry_after));
+                    backoff.next_delay(asked.max().unwrap_or_default())
                 }
-                *backoff = Backoff::default();
-                None
+                Err(error) if is_dropped(error) && dropped < MAX_DROPPED_RETRIES => {
+                    dropped += 1;
+                    Some(FIRST_RETRY_DELAY * (1 << (dropped - 1)))
+                }
+                _ => {
+                    *backoff = Backoff::default();
+                    None
+                }
             });
             let Some(delay) = delay else { return response };
             tokio::time::sleep(delay).await;
@@ -211,9 +264,8 @@ impl Endpoints {
         // The best comes last.
         failures.sort_by_key(|error| match error {
             // A narrower question may bring a majority at once.
-            L1Error::Rpc { .. } if !is_throttled(error) && !is_pruned(error) => 5,
-            _ if decides(error) => 4,
-            L1Error::Rpc { .. } if !is_throttled(error) => 3,
+            L1Error::Rpc { .. } if !is_pruned(error) => 4,
+            _ if decides(error) => 3,
             L1Error::Rpc { .. } => 2,
             L1Error::Unreachable { .. } => 1,
             _ => 0,
@@ -279,13 +331,12 @@ mod tests {
         let urls = [1, 2, 3].map(|port| format!("http://127.0.0.1:{port}").parse().unwrap());
         let endpoints = Endpoints::new(&urls, 1, SLOW_ENDPOINT_WAIT).unwrap();
         let rpc = |text: &str| L1Error::Rpc { method: "", code: 0, message: text.to_owned() };
-        let gateway =
-            L1Error::Unreachable { tried: 1, url: String::new(), reason: "status 429".into() };
+        let reason = crate::endpoint::RATE_LIMITED.to_owned();
+        let gateway = L1Error::Unreachable { tried: 1, url: String::new(), reason };
         for (mut failures, agreeing, waits) in [
             (vec![rpc("range"), gateway.clone()], 1, false),
-            (vec![rpc("old data not available due to pruning"), gateway], 1, true),
-            (vec![rpc("pruned"), rpc("rate limit")], 1, true),
-            (vec![rpc("range"), rpc("range"), rpc("rate limit")], 0, false),
+            (vec![rpc("old data not available due to pruning"), gateway.clone()], 1, true),
+            (vec![rpc("range"), rpc("range"), gateway], 0, false),
         ] {
             for _order in 0..2 {
                 failures.reverse();

@@ -15,9 +15,9 @@ use tracing::{debug, info, warn};
 use crate::{
     Coordinators, L1Block, L1Client, L1Error, L1View,
     beginning::read_beginning,
+    endpoint::is_throttled,
     eras::{EraSearch, keep_consumed},
     forced::{FORCED_PAGE, read_forced},
-    log_span::is_throttled,
     read_set, read_tip,
     view::ForcedView,
 };

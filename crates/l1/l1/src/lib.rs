@@ -7,7 +7,14 @@
 //! only if more than half of the *configured* endpoints return the same result. Endpoints that are
 //! down count against the majority, so a minority can never decide. [`LogSpan`] adapts log requests
 //! to each provider's range limit, and [`L1Client::probe_size_limits`] finds endpoints that would
-//! reject a large transaction. [`rpc_client`] gives the commands the same size limits for responses.
+//! reject a large transaction.
+//!
+//! # Commands
+//!
+//! Commands use the same client and the same transaction manager as the node.
+//! [`L1Client::for_command`] waits out rate limits and brief failures, says what it waits for, and
+//! never reads a state that is older than a receipt which it has seen. [`L1Client::provider`] puts
+//! alloy's contract bindings on top of it. [`TxManager::send_once`] sends a command's call.
 //!
 //! # Reading the contracts
 //!
@@ -75,12 +82,16 @@ mod final_state;
 mod forced;
 mod forks;
 mod heads;
+mod lag;
 mod launch;
 mod log_span;
 mod maintenance;
+mod mined;
 mod pace;
 mod poller;
+mod provider;
 mod quorum;
+mod rate_limit;
 mod reader;
 mod root_record;
 mod sets;
@@ -105,11 +116,11 @@ pub use blobs::{
     Blob, BlobBundle, BlobForm, BlobSource, CommitmentAndProof, KzgError, can_stage, find_staging,
     staged_until, versioned_hash,
 };
-pub use block::L1Block;
+pub use block::{L1Block, max_transaction_gas};
 pub use bridge_end::BridgeStall;
 pub use broadcast::Outgoing;
 pub use cached_view::stored_owner;
-pub use client::L1Client;
+pub use client::{ANY_CHAIN, L1Client, decoder_limits};
 pub use compat::{
     BridgeCapabilities, ConsensusCapabilities, LimitedBridge, recovery_end,
     token_bridge_queues_debts, trace_submissions,
@@ -125,7 +136,9 @@ pub use forks::{AnnouncedFork, ContractForks, ForkContract, parameter_change};
 pub use launch::LaunchProgress;
 pub use log_span::LogSpan;
 pub use maintenance::{CallOutcome, MaintenanceError, MaintenanceSender};
+pub use mined::{Executed, MinedTransaction};
 pub use pace::Pace;
+pub use provider::is_oversized;
 pub use reader::{L1Reader, ReaderError};
 pub use root_record::{RootClaim, RootRecord, newest_settled_batch};
 pub use sets::read_set;
@@ -133,11 +146,11 @@ pub use size_limit::{SIZE_LIMIT_REMEDY, SizeLimit};
 pub use takeover::{TakeoverTimer, keeper_rank, takeover_delay};
 pub use timing::{Timing, TimingError, check_timing};
 pub use tip::{BatchTip, read_tip};
-pub use transport::{oversized_response, rpc_client};
+pub use transport::rpc_client;
 pub use tx::{
-    Broadcast, FeePolicy, Fees, MIN_BLOB_FEE, Prices, Queued, RefundTag, RetryPause, TxConfig,
-    TxError, TxKey, TxManager, TxOutcome, TxRequest, TxStatus, TxTurn, classify_refusal, spare_gas,
-    split_refund_tag,
+    Broadcast, FeePolicy, Fees, MAX_TRANSACTION_FEE, MIN_BLOB_FEE, Prices, Queued, Recorder,
+    RefundTag, RetryPause, Terms, TxConfig, TxError, TxKey, TxManager, TxOutcome, TxRequest,
+    TxStatus, TxTurn, classify_refusal, spare_gas, split_refund_tag,
 };
 pub use validators::{ValidatorInfo, ValidatorStatus};
 pub use view::{ForcedView, L1View};

@@ -9,7 +9,7 @@ use alloy::rpc::types::{Filter, Log};
 
 use crate::{
     L1Client, L1Error,
-    endpoint::{NO_RESPONSE, TOO_LARGE},
+    endpoint::{NO_RESPONSE, TOO_LARGE, is_throttled},
 };
 
 /// The initial and maximum block range.
@@ -147,19 +147,6 @@ pub(crate) fn is_pruned(error: &L1Error) -> bool {
     *code == 4_444 || message.to_ascii_lowercase().contains("prun")
 }
 
-/// Whether an error is a rate limit, which does not depend on the request.
-pub(crate) fn is_throttled(error: &L1Error) -> bool {
-    let text = match error {
-        L1Error::Rpc { message, .. } => message,
-        L1Error::Unreachable { reason, .. } => reason,
-        _ => return false,
-    };
-    let text = text.to_ascii_lowercase();
-    ["rate limit", "rate-limit", "too many requests", "status 429", "compute units", "throttl"]
-        .iter()
-        .any(|words| text.contains(words))
-}
-
 /// Extracts the allowed block range from an error message: its largest number below `blocks`.
 fn stated(message: &str, blocks: u64) -> Option<u64> {
     let numbers = message.split(|c: char| !(c.is_ascii_alphanumeric() || c == ','));
@@ -219,7 +206,8 @@ mod tests {
 
     #[test]
     fn rate_limiting_does_not_shrink_the_range() {
-        let limited = || refusal("429 Too Many Requests");
+        let reason = || format!("{}: 15/second", crate::endpoint::RATE_LIMITED);
+        let limited = || L1Error::Unreachable { tried: 1, url: String::new(), reason: reason() };
         let mut span = LogSpan::default();
         let mut waited = Duration::ZERO;
         while let Ok(pause) = span.refused(limited()) {
@@ -229,9 +217,7 @@ mod tests {
         assert_eq!(span.blocks(), MAX_RANGE);
         span.answered();
         assert_eq!(span.refused(limited()).unwrap(), INITIAL_RETRY_DELAY);
-        let status = "HTTP status 429".to_owned();
-        let silent = L1Error::Unreachable { tried: 1, url: String::new(), reason: status };
-        assert_eq!(span.refused(silent).unwrap(), 2 * INITIAL_RETRY_DELAY);
+        assert_eq!(span.refused(limited()).unwrap(), 2 * INITIAL_RETRY_DELAY);
         let down = L1Error::Unreachable { tried: 1, url: String::new(), reason: "x".to_owned() };
         assert!(span.refused(down).is_err());
     }

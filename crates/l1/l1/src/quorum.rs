@@ -74,6 +74,7 @@ mod tests {
 
     fn block(number: u64, hash: u8) -> L1Block {
         L1Block {
+            gas_limit: 0,
             number,
             hash: B256::repeat_byte(hash),
             timestamp: number,

@@ -10,7 +10,7 @@ use tracing::{info, warn};
 
 use crate::{
     L1Client, L1Error,
-    endpoint::{Endpoint, NO_RESPONSE, SizeCheck},
+    endpoint::{Endpoint, NO_RESPONSE, RATE_LIMITED, SizeCheck},
     endpoints::Endpoints,
 };
 
@@ -61,7 +61,7 @@ pub(crate) fn is_too_large(error: &L1Error) -> bool {
 /// Whether the connection broke before any response arrived.
 fn is_disconnected(error: &L1Error) -> bool {
     matches!(error, L1Error::Unreachable { reason, .. }
-        if !reason.starts_with(NO_RESPONSE) && !reason.starts_with("HTTP status"))
+        if ![NO_RESPONSE, RATE_LIMITED, "HTTP status"].iter().any(|start| reason.starts_with(start)))
 }
 
 impl Endpoint {

@@ -1,6 +1,5 @@
-//! The JSON-RPC transport of the node's L1 client and of every command's provider. It limits each
-//! response by its method. Alloy's own transport has at most one limit for all methods, and counts
-//! only bytes.
+//! The JSON-RPC transport. It limits each response by its method, and recognizes rate limits.
+//! Alloy's own transport has at most one limit for all methods, and counts only bytes.
 
 use std::{
     error::Error as _,
@@ -15,10 +14,14 @@ use alloy::{
     },
     transports::{TransportError, TransportErrorKind, TransportFut, TransportResult},
 };
-use ande_net::http_client::{BodyError, TooLarge, is_loopback, json_body, response_limit};
+use ande_net::http_client::{BodyError, is_loopback, json_body, response_limit};
+use reqwest::header::RETRY_AFTER;
 use url::Url;
 
-use crate::bounded;
+use crate::{
+    bounded,
+    rate_limit::{RateLimit, is_rate_limit},
+};
 
 /// The lowest bandwidth that timeouts allow for: 2 Mbit/s.
 const MIN_BYTES_PER_MS: usize = 250;
@@ -35,13 +38,7 @@ pub fn rpc_client(http: reqwest::Client, url: Url) -> RpcClient {
     RpcClient::new(Transport { http, url }, is_local)
 }
 
-/// Returns the details if an error of an [`rpc_client`] says that the response exceeds its limit.
-#[must_use]
-pub fn oversized_response(error: &TransportError) -> Option<&TooLarge> {
-    source(error)
-}
-
-/// Returns the error that [`Transport`] has wrapped, if it has this type.
+/// Returns the error that a transport has wrapped, if it has this type.
 pub(crate) fn source<E: std::error::Error + 'static>(error: &TransportError) -> Option<&E> {
     match error {
         TransportError::Transport(TransportErrorKind::Custom(error)) => error.downcast_ref(),
@@ -62,6 +59,7 @@ impl Transport {
         let response = self.http.post(self.url).json(&request).send().await;
         let response = response.map_err(|error| TransportErrorKind::custom(error.without_url()))?;
         let status = response.status();
+        let retry_after = retry_after(&response);
         let body = match json_body(response, limit).await {
             Ok(body) => body,
             // The status is enough to report the error.
@@ -70,7 +68,14 @@ impl Transport {
             Err(BodyError::Connection(error)) => return Err(TransportErrorKind::custom(error)),
         };
         let excerpt = || bounded(body.utf8_chunks().next().map_or("", |text| text.valid()));
-        match serde_json::from_slice::<ResponsePacket>(&body) {
+        let answer = serde_json::from_slice::<ResponsePacket>(&body);
+        let error = answer.as_ref().ok().and_then(ResponsePacket::as_error);
+        if is_rate_limit(status, error) {
+            let status = || format!("HTTP status {}", status.as_u16());
+            let reason = error.map_or_else(status, |error| bounded(&error.message));
+            return Err(TransportErrorKind::custom(RateLimit { reason, retry_after }));
+        }
+        match answer {
             // Providers send JSON-RPC errors with any HTTP status.
             Ok(answer) if status.is_success() || answer.is_error() => Ok(answer),
             Err(err) if status.is_success() => {
@@ -93,6 +98,13 @@ impl tower::Service<RequestPacket> for Transport {
     fn call(&mut self, request: RequestPacket) -> Self::Future {
         Box::pin(self.clone().post(request))
     }
+}
+
+/// Returns the delay that a response asks for, or zero. The header may also hold a date, in which
+/// case the caller's backoff applies.
+pub(crate) fn retry_after(response: &reqwest::Response) -> Duration {
+    let seconds = response.headers().get(RETRY_AFTER).and_then(|it| it.to_str().ok()?.parse().ok());
+    Duration::from_secs(seconds.unwrap_or(0))
 }
 
 /// Describes the cause of an error, such as a DNS or certificate failure. Omits the URL, which may

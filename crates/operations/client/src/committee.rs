@@ -13,6 +13,7 @@ use eyre::{ContextCompat as _, Result, bail, ensure};
 use serde::Serialize;
 use url::Url;
 
+use crate::provider::call_bounded;
 use crate::{
     address::parse_address,
     proposal::BridgeContracts,
@@ -142,7 +143,7 @@ pub async fn rotate(
     key: Address,
     url: Option<String>,
 ) -> Result<SeatChange> {
-    let committee = contracts.attesters.committee().call().await?;
+    let committee = call_bounded(contracts.attesters.committee()).await?;
     let own = sender.address().wrap_err("no attester: pass --key, --keystore or --from")?;
     let seat = find(&committee, Seat::Holder(own), key)?;
     let url = url.or_else(|| committee.endpoints.get(seat).cloned()).unwrap_or_default();
@@ -164,7 +165,7 @@ pub async fn replace(
     seat: Seat,
     member: Member,
 ) -> Result<SeatChange> {
-    let committee = contracts.attesters.committee().call().await?;
+    let committee = call_bounded(contracts.attesters.committee()).await?;
     let own = sender.address().wrap_err("no attester: pass --key, --keystore or --from")?;
     let seat = find(&committee, seat, member.key)?;
     let mut change = plan(contracts, &committee, &sender, seat, member).await?;

@@ -1,7 +1,5 @@
 //! A verified connection to the consensus contract on L1.
 
-use std::time::Duration;
-
 use alloy::{
     primitives::Address,
     providers::{DynProvider, Provider as _},
@@ -13,10 +11,7 @@ use ande_primitives::{Domain, ValidatorKey};
 use eyre::{Context as _, Result, ensure};
 use url::Url;
 
-use crate::{proposal::admin_of, provider::provider, send::refused};
-
-/// Timeout for one L1 request.
-const TIMEOUT: Duration = Duration::from_secs(30);
+use crate::{proposal::admin_of, provider, send::refused};
 
 /// A connection to the consensus contract.
 #[derive(Debug)]
@@ -25,21 +20,22 @@ pub struct Deployment {
     pub url: Url,
     /// The contract.
     pub consensus: AndeConsensusInstance<DynProvider>,
+    /// The client through which the contract is read.
+    pub client: L1Client,
 }
 
 impl Deployment {
-    /// Returns the node's L1 client for the same endpoint.
-    pub async fn client(&self) -> Result<L1Client> {
-        let chain_id = self.consensus.provider().get_chain_id().await?;
-        Ok(L1Client::new(std::slice::from_ref(&self.url), chain_id, TIMEOUT)?)
+    /// Reads the contract at `address` through a client of the endpoint `url`, without checks.
+    pub fn new(url: Url, client: L1Client, address: Address) -> Self {
+        let consensus = AndeConsensus::new(address, client.provider().erased());
+        Self { url, consensus, client }
     }
 
     /// Returns the signing domain of the contract.
     pub async fn domain(&self) -> Result<Domain> {
         let consensus = &self.consensus;
         let l2_chain_id = consensus.config().call().await.map_err(refused)?.l2ChainId;
-        let l1_chain_id = consensus.provider().get_chain_id().await?;
-        let domain = Domain::new(l1_chain_id, *consensus.address(), l2_chain_id);
+        let domain = Domain::new(self.client.chain_id(), *consensus.address(), l2_chain_id);
         let theirs = consensus.domainSeparator().call().await.map_err(refused)?;
         ensure!(theirs == domain.separator(), "the contract uses a different signing domain");
         Ok(domain)
@@ -48,9 +44,8 @@ impl Deployment {
 
 /// Connects to `AndeConsensus` at `address`. The endpoint must serve `chain_id`, if one is given.
 pub async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Result<Deployment> {
-    let provider = provider(&url)?;
-    let got = provider.get_chain_id().await;
-    let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
+    let client = provider::connect(&url).await?;
+    let got = client.chain_id();
     // A deployer gets the same addresses on every chain, so check the chain ID.
     if let Some(wanted) = chain_id {
         ensure!(
@@ -59,16 +54,17 @@ pub async fn connect(url: Url, address: Address, chain_id: Option<u64>) -> Resul
              CONSENSUS_RPC_URL"
         );
     }
-    let code = provider.get_code_at(address).await?;
+    let code = client.code(address).await?;
     ensure!(!code.is_empty(), "there is no contract at {address} on the chain at {url}");
-    let consensus = AndeConsensus::new(address, provider);
+    let deployment = Deployment::new(url, client, address);
+    let consensus = &deployment.consensus;
     // A proposal must be able to replace a proxy's broken implementation.
     if let Err(error) = consensus.version().call().await
         && admin_of(consensus.provider(), address).await?.is_zero()
     {
         return Err(error).wrap_err(format!("the contract at {address} is not AndeConsensus"));
     }
-    Ok(Deployment { url, consensus })
+    Ok(deployment)
 }
 
 /// Converts a key into an account that signs transactions.

@@ -43,7 +43,7 @@ impl EventSearch {
         mut filter: Filter,
         mut take: impl FnMut(&Log) -> Result<Option<T>>,
     ) -> Result<Vec<T>> {
-        let client = deployment.client().await?;
+        let client = deployment.client.clone();
         // The first `OwnershipTransferred` event marks the deployment.
         filter.address.insert(*deployment.consensus.address());
         filter.topics[0].insert(OwnershipTransferred::SIGNATURE_HASH);

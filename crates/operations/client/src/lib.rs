@@ -18,7 +18,6 @@ pub mod fee_fund;
 pub mod forecast;
 pub mod interrupts;
 pub mod owner;
-pub mod pending_transaction;
 pub mod pool;
 pub mod proposal;
 pub mod provider;

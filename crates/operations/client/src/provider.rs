@@ -3,23 +3,43 @@
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use alloy::{
-    contract::Error as CallError,
+    contract::{Error as CallError, SolCallBuilder},
     eips::BlockId,
-    providers::{DynProvider, Provider as _, ProviderBuilder},
-    rpc::client::RpcClient,
+    providers::{DynProvider, Provider},
+    sol_types::SolCall,
 };
-use ande_l1::{oversized_response, rpc_client};
-use eyre::{ContextCompat as _, Result};
+use ande_l1::{ANY_CHAIN, L1Client, decoder_limits, is_oversized};
+use ande_net::http_client::for_rpc;
+use eyre::{Context as _, ContextCompat as _, Result};
 use url::Url;
 
-/// Creates a JSON-RPC client for an L1 or L2 endpoint, with a timeout and response size limits.
-pub fn client(url: &Url) -> reqwest::Result<RpcClient> {
-    Ok(rpc_client(ande_net::http_client::for_rpc(url)?, url.clone()))
+use crate::text::note;
+
+/// Creates a command's client for an L1 or L2 endpoint that must serve this chain.
+pub fn client(url: &Url, chain_id: u64) -> Result<L1Client> {
+    Ok(L1Client::for_command(for_rpc(url)?, url, chain_id, note))
 }
 
-/// Creates a provider for an L1 or L2 endpoint.
+/// Creates a command's client for the chain that an L1 endpoint serves.
+pub async fn connect(url: &Url) -> Result<L1Client> {
+    let http = for_rpc(url)?;
+    let client = |chain_id| L1Client::for_command(http.clone(), url, chain_id, note);
+    let served = client(ANY_CHAIN).provider().get_chain_id().await;
+    Ok(client(served.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?))
+}
+
+/// Creates a provider for an L1 or L2 endpoint of any chain.
 pub fn provider(url: &Url) -> Result<DynProvider> {
-    Ok(ProviderBuilder::new().connect_client(client(url)?).erased())
+    Ok(client(url, ANY_CHAIN)?.provider().erased())
+}
+
+/// Makes a call whose result has a list of strings or of other lists. All items of such a list can
+/// point to the same bytes, for which alloy's own `call` would allocate up to 1 GiB.
+pub async fn call_bounded<P: Provider, C: SolCall>(
+    call: SolCallBuilder<P, C>,
+) -> Result<C::Return, CallError> {
+    let data = call.call_raw().await?;
+    Ok(C::abi_decode_returns_with_config(&data, decoder_limits(&data))?)
 }
 
 /// Returns the URL at which a local listener is reached.
@@ -39,9 +59,7 @@ pub fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
     let is_revert = |text: &str| text.to_lowercase().contains("revert");
     match result {
         Err(CallError::TransportError(error))
-            if error.as_error_resp().is_some_and(|it| {
-                is_revert(&it.message) || it.data.as_ref().is_some_and(|it| is_revert(it.get()))
-            }) =>
+            if error.as_error_resp().is_some_and(|it| is_revert(&it.message)) =>
         {
             Ok(None)
         }
@@ -54,7 +72,7 @@ pub fn unless_reverted<T>(result: Result<T, CallError>) -> Result<Option<T>> {
 pub fn unless_failed<T>(result: Result<T, CallError>) -> Result<Option<T>> {
     match result {
         // The contract chooses the size of its return data.
-        Err(CallError::TransportError(error)) if oversized_response(&error).is_some() => Ok(None),
+        Err(CallError::TransportError(error)) if is_oversized(&error) => Ok(None),
         Err(CallError::TransportError(error))
             if error.as_error_resp().is_none_or(|it| {
                 // A contract chooses its revert reason, which can look like a rate limit.

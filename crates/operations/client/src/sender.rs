@@ -99,10 +99,9 @@ impl Sender {
         let cast = call.cast(url);
         let (cast, receipt) = match &self.account {
             // The command is only a record of the transaction, so API keys are removed.
-            Account::Key(key) => (
-                ande_util::secrets::without_secrets(&cast),
-                Some(send(&provider(url)?, &call, key).await?),
-            ),
+            Account::Key(key) => {
+                (ande_util::secrets::without_secrets(&cast), Some(send(url, &call, key).await?))
+            }
             Account::DryRun(_) => (cast, None),
             // With `--from`, `cast` rejects a wallet that has selected another account.
             Account::External { address, .. } => (format!("{cast} --from {address}"), None),

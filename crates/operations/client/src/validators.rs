@@ -6,6 +6,7 @@ use ande_primitives::NodeId;
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 
+use crate::provider::call_bounded;
 use crate::{
     amount::format_tokens, deployment::Deployment, forecast::Expected, removal::OpenRemoval,
     send::refused,
@@ -55,7 +56,8 @@ pub async fn list(deployment: &Deployment) -> Result<Vec<RegisteredValidator>> {
     let mut all: Vec<RegisteredValidator> = Vec::new();
     loop {
         let from = all.last().map_or(1, |last| last.id + 1);
-        let page = deployment.consensus.getValidators(from, PAGE).call().await.map_err(refused)?;
+        let page =
+            call_bounded(deployment.consensus.getValidators(from, PAGE)).await.map_err(refused)?;
         let full = page.len() == PAGE as usize;
         all.extend(page.iter().map(RegisteredValidator::from));
         if !full {

@@ -1,27 +1,23 @@
 //! Sends the steps of a deployment, one at a time.
 
-use std::time::Duration;
-
 use alloy::{
-    consensus::{SignableTransaction as _, TxEip1559, TxEnvelope},
-    eips::BlockId,
-    primitives::{Address, B256, Bytes, U256},
-    providers::Provider as _,
+    primitives::{Address, Bytes, U256},
     rpc::types::TransactionRequest,
-    signers::{SignerSync as _, local::PrivateKeySigner},
+    signers::local::PrivateKeySigner,
 };
-use ande_client::{amount::format_units, pending_transaction::PendingTransaction, send::refused};
-use ande_l1::spare_gas;
+use ande_client::{
+    send::{ether, explain, local_key},
+    text::note,
+};
+use ande_l1::{L1Error, Terms, TxError, TxManager, TxRequest, spare_gas};
 use eyre::{Context as _, Result, bail, ensure};
 
 use crate::{
-    history::{self, Included, Journal, Signed},
+    history::{self, Included},
+    journal::{Journal, Signed},
     l1::L1,
     step::Step,
 };
-
-/// Interval at which an endpoint on this machine is polled for a receipt.
-const LOCAL_POLL_INTERVAL: Duration = Duration::from_millis(25);
 
 /// The account that sends the steps.
 pub(crate) struct Deployer<'a> {
@@ -36,26 +32,43 @@ impl<'a> Deployer<'a> {
         Self { l1, key, journal: Journal::default() }
     }
 
-    /// Sends the steps with the nonces from `first` on. `announce` gets each nonce beforehand.
+    /// Sends the steps that have the nonces from `first` on, except the `done` first ones, and waits
+    /// until all are confirmed. `announce` gets each nonce beforehand.
     pub(crate) async fn send(
-        &mut self,
-        first: u64,
-        steps: &[Step],
+        &self,
+        (first, steps): (u64, &[Step]),
+        mut done: usize,
         announce: impl Fn(u64, &Step),
     ) -> Result<Vec<Included>> {
-        let (mut done, count) = (Vec::new(), first + steps.len() as u64);
-        for (nonce, step) in (first..).zip(steps) {
-            announce(nonce, step);
-            done.push(Box::pin(self.complete(nonce, step)).await.wrap_err_with(|| {
-                format!("stopped at transaction {} of {count} ({})", nonce + 1, step.title)
-            })?);
+        let (l1, journal, count) = (self.l1, self.journal.clone(), first + steps.len() as u64);
+        let record = move |nonce, hash| {
+            journal.add(Signed { nonce, hash, block: None }).map_err(std::io::Error::other)
+        };
+        // Each step follows in the next block. If a reorg removes one, the manager sends it again.
+        let key = local_key(self.key)?;
+        let manager = TxManager::for_command(l1.client.clone(), key, 1, Box::new(record));
+        loop {
+            for (nonce, step) in (first..).zip(steps).skip(done) {
+                announce(nonce, step);
+                Box::pin(self.complete(&manager, nonce, step)).await.wrap_err_with(|| {
+                    format!("stopped at transaction {} of {count} ({})", nonce + 1, step.title)
+                })?;
+            }
+            let all = (first, steps);
+            let included =
+                history::read_confirmed(l1, &self.journal, manager.address(), all).await?;
+            included.iter().try_for_each(require_no_fault)?;
+            done = included.len();
+            if done == steps.len() {
+                return Ok(included);
+            }
+            note("a reorg has removed the last transactions; sending them again");
         }
-        Ok(done)
     }
 
     /// Sends those of the account's first steps whose nonces are unused. An earlier run may have had
     /// other arguments, so a used nonce only needs to have created the contracts of its step.
-    pub(crate) async fn resume(&mut self, steps: &[Step]) -> Result<()> {
+    pub(crate) async fn resume(&self, steps: &[Step]) -> Result<()> {
         let account = self.key.address();
         let used = self.l1.client.mined_nonce(account).await?;
         let (done, remaining) = steps.split_at(steps.len().min(usize::try_from(used)?));
@@ -69,95 +82,95 @@ impl<'a> Deployer<'a> {
     }
 
     /// Sends steps whose nonces do not matter.
-    pub(crate) async fn append(&mut self, steps: &[Step]) -> Result<()> {
+    pub(crate) async fn append(&self, steps: &[Step]) -> Result<()> {
         let used = self.l1.client.mined_nonce(self.key.address()).await?;
         self.send_unless_pending(used, steps).await
     }
 
     /// Without a journal, a pending transaction may not be ours to replace.
-    async fn send_unless_pending(&mut self, first: u64, steps: &[Step]) -> Result<()> {
+    async fn send_unless_pending(&self, first: u64, steps: &[Step]) -> Result<()> {
         let account = self.key.address();
+        if steps.is_empty() {
+            return Ok(());
+        }
         ensure!(
-            steps.is_empty()
-                || self.l1.provider.get_transaction_count(account).pending().await? <= first,
+            self.l1.client.pending_nonce(account).await? <= first,
             "another transaction from {account} is pending: try again once it is included"
         );
-        self.send(first, steps, |_, _| {}).await.map(drop)
+        self.send((first, steps), 0, |_, _| {}).await.map(drop)
     }
 
     /// Sends the transaction of a step, and waits until a block has used its nonce.
-    async fn complete(&mut self, nonce: u64, step: &Step) -> Result<Included> {
+    async fn complete(&self, manager: &TxManager, nonce: u64, step: &Step) -> Result<()> {
         let (l1, deployer) = (self.l1, self.key.address());
-        // A transaction of an earlier run can be included at any moment, and make this one fail.
-        if let Err(error) = self.sign_and_send(nonce, step).await
-            && l1.client.mined_nonce(deployer).await? <= nonce
-        {
-            return Err(error);
+        let terms = Terms { nonce: Some(nonce), ..Terms::default() };
+        let sent = loop {
+            match self.request(manager, nonce, step).await {
+                Ok(request) => break manager.send_once(&request, terms).await,
+                // The estimate ran on a state from which a reorg had removed an earlier step.
+                Err(TxError::WouldRevert(_)) if l1.client.mined_nonce(deployer).await? < nonce => {}
+                Err(error) => break Err(error),
+            }
+        };
+        match sent {
+            Ok(receipt) => {
+                let (hash, block) = (receipt.transaction_hash, receipt.block_number);
+                self.journal.add(Signed { nonce, hash, block })?;
+                if receipt.status() {
+                    return Ok(());
+                }
+            }
+            // A transaction of an earlier run can be included at any moment, and make this one fail.
+            Err(_) if l1.client.mined_nonce(deployer).await? > nonce => {}
+            Err(TxError::Unconfirmed { hash, reason, .. }) => {
+                bail!("{hash} is not included, and {reason}; running the command again is safe")
+            }
+            Err(error) => {
+                let error = explain(manager, error).await;
+                bail!("{error:#}; running the command again is safe");
+            }
         }
-        let included = history::inspect(l1, &self.journal, deployer, nonce, step).await?;
-        if let Some(fault) = &included.fault {
-            bail!("{fault}; run this command again, which continues or names the remedy");
-        }
-        Ok(included)
+        require_no_fault(&history::inspect(l1, &self.journal, deployer, nonce, step).await?)
     }
 
-    async fn sign_and_send(&mut self, nonce: u64, step: &Step) -> Result<()> {
-        let (from, transaction) = (self.key.address(), self.transaction(nonce, step).await?);
-        let (max_fee, tip) = (transaction.max_fee_per_gas, transaction.max_priority_fee_per_gas);
-        let most = U256::from(max_fee) * U256::from(transaction.gas_limit) + step.value;
-        require_balance(from, self.l1.client.balance(from).await?, most)?;
-        let signature = self.key.sign_hash_sync(&transaction.signature_hash())?;
-        let transaction = TxEnvelope::from(transaction.into_signed(signature));
-        let hash = *transaction.tx_hash();
-        self.journal.signed.push(Signed { nonce, hash, max_fee, tip });
-        self.journal.save()?;
-        let pending = PendingTransaction { chain: self.l1.provider.root(), from, transaction };
-        tokio::select! {
-            sent = pending.send() => sent.map(drop).wrap_err("running the command again is safe"),
-            // A local chain mines at once, and the usual polling would slow every devnet's start.
-            () = self.wait_for_receipt(hash), if self.l1.provider.client().is_local() => Ok(()),
-        }
-    }
-
-    async fn wait_for_receipt(&self, hash: B256) {
-        while !matches!(self.l1.provider.get_transaction_receipt(hash).await, Ok(Some(_))) {
-            tokio::time::sleep(LOCAL_POLL_INTERVAL).await;
-        }
-    }
-
-    async fn transaction(&self, nonce: u64, step: &Step) -> Result<TxEip1559> {
-        let (l1, journal, deployer) = (self.l1, &self.journal, self.key.address());
+    /// Returns the transaction of a step, once all earlier steps are in a block.
+    async fn request(
+        &self,
+        manager: &TxManager,
+        nonce: u64,
+        step: &Step,
+    ) -> Result<TxRequest, TxError> {
+        let (l1, deployer) = (self.l1, self.key.address());
+        manager.wait_for_nonce(nonce).await?;
         let (to, input, rehearsed) = match step.shared() {
             // The addresses of the later contracts depend on this nonce being used.
-            Some(shared) if l1.has_code(shared).await? => (Some(deployer), Bytes::new(), 0),
+            Some(shared) if !l1.client.code(shared).await?.is_empty() => {
+                (Some(deployer), Bytes::new(), 0)
+            }
             _ => (step.to, step.input.clone(), step.gas),
         };
-        let request = TransactionRequest { to: Some(to.into()), ..TransactionRequest::default() };
-        let request = request.from(deployer).value(step.value).input(input.clone().into());
-        let estimate = l1.provider.estimate_gas(request).block(BlockId::latest()).await;
-        // A failed transaction would use up the nonce. An endpoint that lags by a block can
-        // estimate far too little, so the rehearsal sets a minimum.
-        let gas = estimate.map_err(|error| refused(error.into()))?.max(rehearsed);
-        ensure!(gas <= l1.max_gas, "it needs {gas} gas, but L1 allows {}", l1.max_gas);
-        let fees = l1.provider.estimate_eip1559_fees().await?;
-        let (mut max_fee, mut tip) = (fees.max_fee_per_gas, fees.max_priority_fee_per_gas);
-        if let Some(earlier) = journal.signed_for(nonce).next() {
-            // A mempool replaces a transaction only for fees that are higher by a tenth.
-            let raised = |fee: u128| fee.saturating_add(fee / 8 + 1);
-            (max_fee, tip) = (max_fee.max(raised(earlier.max_fee)), tip.max(raised(earlier.tip)));
+        let call = TransactionRequest { to: Some(to.into()), ..TransactionRequest::default() };
+        let call = call.from(deployer).value(step.value).input(input.clone().into());
+        // A failed transaction would use up the nonce. After a reorg the estimate can be far too
+        // low, so the rehearsal sets a minimum.
+        let gas = match l1.client.estimate_gas(&call).await {
+            Err(L1Error::Reverted(reverted)) => return Err(TxError::WouldRevert(reverted)),
+            estimate => estimate?.max(rehearsed),
+        };
+        if gas > l1.max_gas {
+            return Err(TxError::Refused(format!(
+                "it needs {gas} gas, but L1 allows {}",
+                l1.max_gas
+            )));
         }
-        Ok(TxEip1559 {
-            chain_id: l1.client.chain_id(),
-            nonce,
-            gas_limit: (gas + spare_gas(l1.is_amsterdam)).min(l1.max_gas),
-            max_fee_per_gas: max_fee,
-            max_priority_fee_per_gas: tip,
-            to: to.into(),
-            value: step.value,
-            input,
-            ..TxEip1559::default()
-        })
+        let gas_limit = Some((gas + spare_gas(l1.is_amsterdam)).min(l1.max_gas));
+        Ok(TxRequest { to: to.into(), input, value: step.value, gas_limit, blobs: None })
     }
+}
+
+fn require_no_fault(included: &Included) -> Result<()> {
+    let Some(fault) = &included.fault else { return Ok(()) };
+    bail!("{fault}; run this command again, which continues or names the remedy")
 }
 
 pub(crate) fn require_balance(deployer: Address, balance: U256, required: U256) -> Result<()> {
@@ -168,9 +181,4 @@ pub(crate) fn require_balance(deployer: Address, balance: U256, required: U256) 
         ether(required - balance)
     );
     Ok(())
-}
-
-/// Formats wei as ether, rounded up to six decimals.
-pub fn ether(wei: U256) -> String {
-    format_units(wei.div_ceil(U256::from(10u64.pow(12))), 6)
 }

@@ -88,7 +88,7 @@ pub async fn deploy(
     bridge: Option<Bridge>,
 ) -> Result<Contracts> {
     let l1 = connect(l1_rpc).await?;
-    let (mut deployer, at) = (Deployer::new(&l1, key), Addresses::new(key.address()));
+    let (deployer, at) = (Deployer::new(&l1, key), Addresses::new(key.address()));
     let code = &AndeConsensus::BYTECODE;
     let mut steps = vec![Step::create("AndeConsensus", at.consensus, code, Vec::new())];
     deployer.resume(&steps).await?;

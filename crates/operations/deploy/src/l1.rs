@@ -1,30 +1,18 @@
 //! The connection to L1.
 
-use std::time::Duration;
-
 use alloy::{
     eips::BlockId,
     primitives::{Address, Bytes},
     providers::{DynProvider, Provider as _},
 };
-use ande_client::provider::provider;
+use ande_client::provider::connect;
 use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 use ande_l1::L1Client;
-use eyre::{Context as _, ContextCompat as _, Result, ensure};
-use revm::primitives::eip7825::TX_GAS_LIMIT_CAP;
+use eyre::{ContextCompat as _, Result, ensure};
 use url::Url;
 
-/// Timeout for one L1 request.
-const TIMEOUT: Duration = Duration::from_secs(30);
-/// Gas limit of a transaction under Amsterdam, which has no cap on the gas for new state.
-const AMSTERDAM_GAS: u64 = 1 << 30;
 /// Code size of a key with an EIP-7702 delegation. A contract is longer.
 const DELEGATION_BYTES: usize = 23;
-
-/// Returns the highest gas limit of one transaction, apart from the block's gas limit.
-pub(crate) const fn max_transaction_gas(is_amsterdam: bool) -> u64 {
-    if is_amsterdam { AMSTERDAM_GAS } else { TX_GAS_LIMIT_CAP }
-}
 
 /// An endpoint of L1.
 #[derive(Debug)]
@@ -35,23 +23,25 @@ pub(crate) struct L1 {
     /// The highest gas limit of one transaction.
     pub(crate) max_gas: u64,
     pub(crate) has_blobs: bool,
+    /// The confirmations after which a transaction counts as done.
+    pub(crate) confirmations: u64,
 }
 
 impl L1 {
     pub(crate) async fn connect(url: &Url) -> Result<Self> {
-        let provider = provider(url)?;
-        let served = provider.get_chain_id().await;
-        let served = served.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
-        let latest = provider.get_block(BlockId::latest()).await?;
-        let latest = latest.wrap_err("the L1 endpoint returned no latest block")?;
-        let (gas_limit, has_blobs) =
-            (latest.header.gas_limit, latest.header.excess_blob_gas.is_some());
-        let client = L1Client::new(std::slice::from_ref(url), served, TIMEOUT)?;
-        client.wait_out_rate_limits();
-        let is_amsterdam = client.latest_block().await?.is_amsterdam;
-        // The next block's gas limit can be lower by 1/1024.
-        let max_gas = max_transaction_gas(is_amsterdam).min(gas_limit - gas_limit / 1_024);
-        Ok(Self { provider, client, is_amsterdam, max_gas, has_blobs })
+        let client = connect(url).await?;
+        let provider = client.provider().erased();
+        let header = provider.get_block(BlockId::latest()).await?;
+        let header = header.wrap_err("the L1 endpoint returned no latest block")?.header;
+        let latest = client.latest_block().await?;
+        Ok(Self {
+            is_amsterdam: latest.is_amsterdam,
+            max_gas: latest.max_transaction_gas(),
+            has_blobs: header.excess_blob_gas.is_some(),
+            confirmations: client.confirmations().await,
+            provider,
+            client,
+        })
     }
 
     pub(crate) async fn has_code(&self, address: Address) -> Result<bool> {

@@ -19,6 +19,7 @@ pub mod gate;
 pub mod genesis;
 mod history;
 mod implementations;
+mod journal;
 mod l1;
 pub mod network;
 pub mod nodes;

@@ -49,7 +49,7 @@ pub(crate) async fn deploy(
 ) -> Result<()> {
     let (l1, account) = (L1::connect(l1_rpc).await?, owner.address());
     l1.require_deterministic_deployer().await?;
-    let mut deployer = Deployer::new(&l1, owner);
+    let deployer = Deployer::new(&l1, owner);
     let core = core(account, stake_token);
     let consensus = core.consensus;
     let (token, mut steps) = match stake_token {

@@ -3,10 +3,7 @@
 
 use std::time::Duration;
 
-use alloy::{
-    primitives::{Address, B256},
-    providers::Provider as _,
-};
+use alloy::primitives::{Address, B256};
 use ande_client::{
     provider::local_url,
     send::refused,
@@ -18,7 +15,6 @@ use ande_client::{
 use ande_config::NodeConfig;
 use ande_deploy::nodes::start_check::check_node_starts;
 use ande_haproxy::{Backend, Trust};
-use ande_l1::L1Client;
 use ande_net::http_client::is_loopback;
 use eyre::{Result, WrapErr as _, bail, ensure};
 use url::Url;
@@ -60,13 +56,12 @@ impl Checks {
 
     /// Before an account takes over a validator: its tips must not fall to the voting key.
     pub async fn earning(&self, owner: &Owner) -> Result<()> {
-        let config = self.config.as_ref().filter(|it| !self.force && it.fee_recipient.is_none());
-        let Some(NodeConfig { l1, .. }) = config else { return Ok(()) };
-        let url = std::slice::from_ref(&owner.deployment.url);
-        let chain_id = owner.deployment.consensus.provider().get_chain_id().await?;
+        if self.force || self.config.as_ref().is_none_or(|it| it.fee_recipient.is_some()) {
+            return Ok(());
+        }
         let account = owner.sender.address().unwrap_or(owner.address);
         ensure!(
-            L1Client::new(url, chain_id, l1.timeout)?.tip_recipient(account).await?.is_some(),
+            owner.deployment.client.tip_recipient(account).await?.is_some(),
             "{NOT_SENT}: {account} is a contract that may not exist on the rollup, so it cannot \
              receive the tips; set consensus.fee_recipient to an account that you control there"
         );

@@ -35,7 +35,7 @@ impl Account {
         let address = key.address();
         let provider = ProviderBuilder::new()
             .wallet(EthereumWallet::from(key))
-            .connect_client(ande_client::provider::client(&url)?)
+            .connect_client(ande_l1::rpc_client(ande_net::http_client::for_rpc(&url)?, url.clone()))
             .erased();
         let client = provider.client();
         client.set_poll_interval(if client.is_local() { POLL } else { REMOTE_POLL });

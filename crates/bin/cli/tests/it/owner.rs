@@ -112,13 +112,13 @@ impl Chain {
     }
 
     pub fn run(&self, line: &str) -> (bool, String, String) {
-        let output = Command::new(env!("CARGO_BIN_EXE_ande"))
-            .args(line.split_whitespace())
-            .current_dir(self.dir.path())
-            .env("CONSENSUS_RPC_URL", self.l1.anvil.url().as_str())
-            .env_remove("ANDE_CONFIG")
-            .output()
-            .unwrap();
+        let words: Vec<_> = line.split_whitespace().collect();
+        let output = crate::unreliable::run(&self.l1.anvil.url(), &words, |url| {
+            let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+            command.args(&words).current_dir(self.dir.path());
+            command.env("CONSENSUS_RPC_URL", url).env_remove("ANDE_CONFIG");
+            command
+        });
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         (output.status.success(), text(&output.stdout), text(&output.stderr))
     }

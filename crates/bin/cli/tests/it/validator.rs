@@ -20,15 +20,13 @@ pub const PLAN: Plan = Plan { rotation: 5, windows: 4, min_validators: 2 };
 /// Runs `ande`; what it printed on both outputs, and whether it was content.
 pub fn ande(l1: &TestL1, words: &[&str]) -> (bool, String, String) {
     let (group, rest) = words.split_first().unwrap();
-    let output = Command::new(env!("CARGO_BIN_EXE_ande"))
-        .arg(group)
-        .args(["--l1-rpc", l1.anvil.url().as_str(), "--consensus", &l1.consensus.to_string()])
-        .args(rest)
-        .env_remove("ANDE_CONFIG")
-        .env_remove("ANDE_PASSWORD_FILE")
-        .env_remove("ANDE_KEYSTORE_PASSWORD")
-        .output()
-        .unwrap();
+    let output = crate::unreliable::run(&l1.anvil.url(), words, |url| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+        command.arg(group).args(["--l1-rpc", url, "--consensus", &l1.consensus.to_string()]);
+        command.args(rest).env_remove("ANDE_CONFIG").env_remove("ANDE_PASSWORD_FILE");
+        command.env_remove("ANDE_KEYSTORE_PASSWORD");
+        command
+    });
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     (output.status.success(), text(&output.stdout), text(&output.stderr))
 }

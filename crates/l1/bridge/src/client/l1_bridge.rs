@@ -1,14 +1,12 @@
 //! Connects to the bridge on L1 for the commands that must work without a running rollup.
 
-use std::time::Duration;
-
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256},
     providers::{DynProvider, Provider as _},
     sol_types::SolCall,
 };
-use ande_client::provider::provider;
+use ande_client::provider::connect;
 use ande_config::NodeConfig;
 use ande_contracts::AndeBridge;
 use ande_l1::{BridgeCapabilities, L1Client, LimitedBridge};
@@ -17,9 +15,6 @@ use eyre::{Context as _, ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
 use super::{connection::BridgeClient, trust::TrustedBridge};
-
-/// Timeout for one L1 request.
-const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A connection to L1 and the address of the bridge.
 #[derive(Debug)]
@@ -58,8 +53,7 @@ impl L1Bridge {
         let l1 = config.and_then(NodeConfig::contracts);
         let url = l1_rpc.or(l1.and_then(|l1| l1.rpc_urls.first()));
         let url = url.wrap_err("the configuration has no L1 endpoint: pass --l1-rpc")?.clone();
-        let got = provider(&url)?.get_chain_id().await;
-        let got = got.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
+        let got = connect(&url).await?.chain_id();
         // A deployer gets the same addresses on every chain, so check the chain ID.
         if let Some(wanted) = l1.map(|l1| l1.chain_id).filter(|wanted| *wanted != got) {
             bail!("l1.chain_id is {wanted}, but the L1 endpoint serves chain {got}");
@@ -75,12 +69,8 @@ impl L1Bridge {
     }
 
     pub(super) async fn connect(url: Url, address: Address) -> Result<Self> {
-        let provider = provider(&url)?;
-        let chain_id = provider.get_chain_id().await;
-        let chain_id =
-            chain_id.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?;
-        let client = L1Client::new(std::slice::from_ref(&url), chain_id, TIMEOUT)?;
-        client.wait_out_rate_limits();
+        let client = connect(&url).await?;
+        let provider = client.provider().erased();
         let state = client.call(address, &AndeBridge::stateCall {}, BlockId::latest()).await;
         state.wrap_err_with(|| format!("L1 has no bridge at {address}"))?;
         let capabilities = BridgeCapabilities::read(&client, address, BlockId::latest()).await?;

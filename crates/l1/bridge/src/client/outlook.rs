@@ -1,6 +1,7 @@
 //! Reads the bridge's strike and pending changes, and decides whether funds should still enter it.
 
 use alloy::primitives::Address;
+use ande_client::provider::call_bounded;
 use ande_contracts::AndeAdmin;
 use ande_l1::{BridgeGuard, BridgeView};
 use ande_primitives::forks::date;
@@ -23,7 +24,7 @@ struct Proposal {
 impl Proposal {
     async fn read(BridgeClient { bridge, .. }: &BridgeClient) -> Result<Option<Self>> {
         let admin = AndeAdmin::new(bridge.admin().call().await?, bridge.provider());
-        let open = admin.openProposal().call().await?;
+        let open = call_bounded(admin.openProposal()).await?;
         Ok((open.proposal.id != 0).then(|| Self {
             id: open.proposal.id,
             proposed_at: open.proposal.proposedAt,

@@ -4,6 +4,7 @@ use alloy::{
     primitives::{Address, B256, U256},
     providers::Provider as _,
 };
+use ande_client::provider::call_bounded;
 use ande_client::provider::{unless_failed, unless_reverted};
 use ande_contracts::AndeAttesters;
 use eyre::Result;
@@ -77,7 +78,7 @@ impl Status {
         let verifier =
             if capabilities.has_verifier() { Some(bridge.verifier().call().await?) } else { None };
         let committee = match verifier {
-            Some(it) => unless_failed(AndeAttesters::new(it, l1).committee().call().await)?,
+            Some(it) => unless_failed(call_bounded(AndeAttesters::new(it, l1).committee()).await)?,
             None => None,
         };
         let ready = if capabilities.has_exit() {

@@ -133,18 +133,17 @@ impl Beacon {
 
 async fn rejection(response: reqwest::Response, path: &str) -> Failure {
     let status = response.status();
-    let header = response.headers().get(RETRY_AFTER);
     let is_limited = status == StatusCode::TOO_MANY_REQUESTS
-        || status == StatusCode::SERVICE_UNAVAILABLE && header.is_some();
-    // The header may also hold a date, in which case the caller's backoff applies.
-    let seconds = header.and_then(|value| value.to_str().ok()?.parse().ok());
+        || status == StatusCode::SERVICE_UNAVAILABLE
+            && response.headers().contains_key(RETRY_AFTER);
+    let retry_after = is_limited.then(|| crate::transport::retry_after(&response));
     let body = read_body(response, MAX_SCALAR_BYTES).await.unwrap_or_default();
     let said = serde_json::from_slice::<Refusal>(&body)
         .map_or_else(|_| String::new(), |said| format!(": {}", bounded(&said.message)));
     Failure {
         reason: format!("the beacon node returned {status} for {path}{said}"),
         status: Some(status),
-        retry_after: is_limited.then(|| Duration::from_secs(seconds.unwrap_or(0))),
+        retry_after,
     }
 }
 

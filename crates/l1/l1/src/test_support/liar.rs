@@ -74,6 +74,10 @@ pub enum Lie {
     Osaka,
     /// It takes no transactions for now.
     Syncing,
+    /// It finds no transaction or receipt by its hash and has no old nonces, as geth after a year.
+    Unindexed,
+    /// It rejects a transaction that may cost more than one ether, as geth and reth do.
+    FeeCap,
     /// It rejects request bodies above this many bytes, as nginx does.
     BodyLimit(usize),
 }
@@ -260,6 +264,12 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
         Lie::Syncing if method == "eth_sendRawTransaction" => {
             Some((-32_000, "node is syncing".to_owned()))
         }
+        Lie::Unindexed if method == "eth_getTransactionCount" && !is_head(&params[1]) => {
+            Some((-32_000, "historical state is not available".to_owned()))
+        }
+        Lie::FeeCap if sent(request).as_ref().is_some_and(exceeds_fee_cap) => {
+            Some((-32_000, "tx fee exceeds the configured cap (1.00 ether)".to_owned()))
+        }
         Lie::Throttled => Some((429, "Too Many Requests".to_owned())),
         _ => None,
     }
@@ -317,8 +327,8 @@ fn bend_answer(method: &str, result: &mut Value, lie: Lie, ahead: bool) {
         (Lie::Private, "eth_getTransactionByHash") if result["blockNumber"].is_null() => {
             *result = Value::Null;
         }
-        (Lie::Forgetful(_), "eth_getTransactionByHash")
-        | (Lie::NoReceipts, "eth_getTransactionReceipt") => *result = Value::Null,
+        (Lie::Forgetful(_) | Lie::Unindexed, "eth_getTransactionByHash")
+        | (Lie::NoReceipts | Lie::Unindexed, "eth_getTransactionReceipt") => *result = Value::Null,
         (Lie::OneLog, "eth_getLogs") => result.as_array_mut().unwrap().truncate(1),
         (Lie::State, "eth_call") => flip(result),
         (Lie::State, "eth_getLogs") => *result = json!([]),
@@ -356,6 +366,10 @@ fn sent(request: &Value) -> Option<TxEnvelope> {
 /// Whether a request sends a transaction whose cap is lower.
 fn offers_less(request: &Value, fee: u64) -> bool {
     sent(request).and_then(|it| it.max_fee_per_blob_gas()).is_some_and(|cap| cap < u128::from(fee))
+}
+
+fn exceeds_fee_cap(transaction: &TxEnvelope) -> bool {
+    transaction.max_fee_per_gas() * u128::from(transaction.gas_limit()) > 10u128.pow(18)
 }
 
 fn lacks_cell_proofs(transaction: &TxEnvelope) -> bool {

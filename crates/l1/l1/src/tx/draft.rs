@@ -22,7 +22,7 @@ use super::{Fees, TxError, TxRequest, fees::calldata_floor, key::TxKey};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Draft {
     pub(super) nonce: u64,
-    pub(super) to: Address,
+    pub(super) to: TxKind,
     pub(super) input: Bytes,
     pub(super) value: U256,
     pub(super) gas: u64,
@@ -51,10 +51,9 @@ impl Draft {
         let unreadable =
             |why: &str| TxError::Signing(format!("journaled transaction {}: {why}", row.hash));
         let envelope = decode(&row.raw).map_err(|error| unreadable(&error))?;
-        let to = envelope.to().ok_or_else(|| unreadable("it creates a contract"))?;
         let mut draft = Self {
             nonce: envelope.nonce(),
-            to,
+            to: envelope.kind(),
             input: envelope.input().clone(),
             value: envelope.value(),
             gas: envelope.gas_limit(),
@@ -77,7 +76,7 @@ impl Draft {
     /// The cheapest transaction of the same nonce and pool: one to `own` account without input, with
     /// one blob where there are blobs, because their pool takes nothing else.
     pub(super) fn emptied(mut self, own: Address) -> Self {
-        (self.to, self.input, self.gas) = (own, Bytes::new(), calldata_floor(&[]));
+        (self.to, self.input, self.gas) = (own.into(), Bytes::new(), calldata_floor(&[]));
         self.value = U256::ZERO;
         match &mut self.blobs {
             None => {}
@@ -114,7 +113,7 @@ impl Draft {
                     gas_limit: self.gas,
                     max_fee_per_gas: self.fees.cap,
                     max_priority_fee_per_gas: self.fees.tip,
-                    to: TxKind::Call(self.to),
+                    to: self.to,
                     value: self.value,
                     input: self.input.clone(),
                     ..Default::default()
@@ -130,7 +129,7 @@ impl Draft {
                     max_fee_per_gas: self.fees.cap,
                     max_priority_fee_per_gas: self.fees.tip,
                     max_fee_per_blob_gas: self.fees.blob_cap.unwrap_or_default(),
-                    to: self.to,
+                    to: self.to.into_to().unwrap_or_default(),
                     value: self.value,
                     input: self.input.clone(),
                     blob_versioned_hashes: sidecar.versioned_hashes().collect(),

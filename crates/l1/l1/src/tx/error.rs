@@ -1,6 +1,6 @@
 //! Errors of the transaction manager.
 
-use alloy::primitives::Address;
+use alloy::primitives::{Address, B256};
 use ande_contracts::Reverted;
 use ande_store::StoreError;
 
@@ -45,6 +45,40 @@ pub enum TxError {
         /// Time waited.
         seconds: u64,
     },
+    /// The fate of a command's transaction is unknown.
+    #[error(
+        "transaction {hash} may still take effect, but {reason}; before you run the command again, check that the account has not used nonce {nonce}"
+    )]
+    Unconfirmed {
+        /// The newest transaction that was sent.
+        hash: B256,
+        /// The nonce of that transaction.
+        nonce: u64,
+        /// The reason why the command stopped waiting.
+        reason: String,
+    },
+    /// The endpoint keeps responding with an error that does not say whether it has the transaction.
+    #[error("the endpoint does not accept it: {0}")]
+    NotAccepted(String),
+    /// A command does not replace a pending transaction that it has not sent.
+    #[error(
+        "another transaction from {address} is pending with nonce {nonce}; if it is stuck, cancel it with `cast send {address} --nonce {nonce} --gas-price PRICE --priority-gas-price TIP` and higher fees"
+    )]
+    Blocked {
+        /// The account.
+        address: Address,
+        /// The nonce of the pending transaction.
+        nonce: u64,
+    },
+    /// A transaction that an earlier run saw in a block is gone.
+    #[error("a reorg has removed the transaction with nonce {nonce}")]
+    NonceGap {
+        /// The lowest unused nonce.
+        nonce: u64,
+    },
+    /// A command could not record a transaction, so it was not sent.
+    #[error("the transaction cannot be recorded: {0}")]
+    Record(std::io::Error),
     /// The endpoint rejected the transaction for a reason that waiting does not change.
     #[error("L1 rejected the transaction: {0}")]
     Refused(String),

@@ -1,6 +1,8 @@
 //! Fees of settlement transactions.
 
-use crate::{L1Block, L1Client, L1Error, TxError};
+use alloy::primitives::U128;
+
+use crate::{L1Block, L1Client, L1Error, TxError, unless_refused};
 
 /// One gwei in wei.
 const GWEI: u128 = 1_000_000_000;
@@ -8,6 +10,8 @@ const GWEI: u128 = 1_000_000_000;
 const MIN_TIP: u128 = GWEI / 1_000;
 /// The smallest fee cap in wei per blob gas that pools take in practice. What is not needed of it is not paid.
 pub const MIN_BLOB_FEE: u128 = GWEI;
+/// The most that gas limit times fee cap may be on a default geth or reth: one ether.
+pub const MAX_TRANSACTION_FEE: u128 = GWEI * GWEI;
 /// Blocks whose tips are looked at.
 const HISTORY: u64 = 5;
 
@@ -20,6 +24,11 @@ pub struct FeePolicy {
     pub max_fee: u128,
     /// Largest fee cap in wei per blob gas; above it the node waits.
     pub max_blob_fee: u128,
+}
+
+impl FeePolicy {
+    /// A command pays any base fee, because its user has asked for the transaction now.
+    pub const OF_COMMANDS: Self = Self { min_tip: MIN_TIP, max_fee: u128::MAX, max_blob_fee: 0 };
 }
 
 impl Default for FeePolicy {
@@ -85,6 +94,12 @@ async fn usual_tip(client: &L1Client, policy: &FeePolicy) -> Result<u128, L1Erro
     Ok(usual.max(policy.min_tip).min(policy.max_fee))
 }
 
+/// Returns the tip that the endpoint suggests, or 0 if it suggests none. Some endpoints reject less.
+pub(super) async fn asked_tip(client: &L1Client) -> Result<u128, L1Error> {
+    let tip: Option<U128> = unless_refused(client.request("eth_maxPriorityFeePerGas", ()).await)?;
+    Ok(tip.unwrap_or_default().to())
+}
+
 /// A fee cap with room for the base fee to double, as far as the limit allows that.
 fn cap_for(base: u128, tip: u128, limit: u128) -> u128 {
     let price = base.saturating_add(tip);
@@ -92,13 +107,15 @@ fn cap_for(base: u128, tip: u128, limit: u128) -> u128 {
 }
 
 impl Fees {
-    /// What a transaction needs now: a usual tip, and [room](cap_for) for both base fees.
+    /// Returns the fees for a transaction with this gas limit: a usual tip, and room for both base
+    /// fees to double. The room never takes the transaction above [`MAX_TRANSACTION_FEE`].
     ///
     /// # Errors
     /// When the chain cannot be asked.
     pub async fn suggested(
         client: &L1Client,
         policy: &FeePolicy,
+        gas: u64,
         with_blobs: bool,
     ) -> Result<Self, L1Error> {
         let base = base_fee(&client.latest_block().await?);
@@ -109,7 +126,14 @@ impl Fees {
             ),
             false => None,
         };
-        Ok(Self { tip, cap: cap_for(base, tip, policy.max_fee), blob_cap })
+        let limit = policy.max_fee.min(MAX_TRANSACTION_FEE / u128::from(gas.max(1)));
+        Ok(Self { tip, cap: cap_for(base, tip, limit), blob_cap })
+    }
+
+    /// Raises the tip to at least `tip`, and the fee cap by as much.
+    pub(super) fn with_tip(self, tip: u128) -> Self {
+        let more = tip.saturating_sub(self.tip);
+        Self { tip: self.tip + more, cap: self.cap.saturating_add(more), ..self }
     }
 
     /// Fees that replace a transaction with fees `old`: pools ask for at least a tenth more of

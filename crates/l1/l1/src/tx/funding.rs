@@ -20,7 +20,7 @@ impl TxManager {
         request: &TxRequest,
     ) -> Result<TxOutcome, TxError> {
         let gas = self.gas(request).await?;
-        let fees = self.suggested(false).await?.check(&self.inner.config.fees)?;
+        let fees = self.first_fees(gas, false).await?;
         let wanted = U256::from(HEADROOM) * U256::from(gas) * U256::from(fees.cap);
         let value = wanted.saturating_sub(self.client().balance(self.address()).await?);
         if !value.is_zero() {

@@ -7,6 +7,7 @@ use std::{
 };
 
 use alloy::{
+    eips::BlockId,
     primitives::{Address, U256},
     rpc::types::TransactionReceipt,
 };
@@ -15,8 +16,9 @@ use tokio::sync::{Mutex, watch};
 use tracing::{debug, warn};
 
 use super::{
-    FeePolicy, Prices, TxError, TxKey, TxOutcome, TxRequest, TxTurn,
+    FeePolicy, Prices, TxError, TxKey, TxOutcome, TxRequest, TxStatus, TxTurn,
     draft::{is_of_the_other_pool, same_call},
+    journal::Journal,
 };
 use crate::{BlobForm, L1Client, L1Error};
 
@@ -60,7 +62,7 @@ pub struct TxManager {
 #[derive(Debug)]
 pub(super) struct Inner {
     pub(super) client: L1Client,
-    pub(super) store: Store,
+    pub(super) journal: Journal,
     pub(super) signer: TxKey,
     pub(super) config: TxConfig,
     pub(super) unaffordable: watch::Sender<Option<U256>>,
@@ -76,11 +78,22 @@ impl TxManager {
     /// A manager for `key`. No other program may send with this key.
     #[must_use]
     pub fn new(client: L1Client, store: Store, key: impl Into<TxKey>, config: TxConfig) -> Self {
-        let signer = key.into();
+        Self::with_journal(client, Journal::Stored(store), key.into(), config)
+    }
+
+    pub(super) fn with_journal(
+        client: L1Client,
+        journal: Journal,
+        signer: TxKey,
+        config: TxConfig,
+    ) -> Self {
         let (unaffordable, blob_form, turn) = Default::default();
-        Self {
-            inner: Arc::new(Inner { client, store, signer, config, unaffordable, blob_form, turn }),
-        }
+        let inner = Inner { client, journal, signer, config, unaffordable, blob_form, turn };
+        Self { inner: Arc::new(inner) }
+    }
+
+    pub(super) fn is_for_command(&self) -> bool {
+        self.inner.journal.store().is_none()
     }
 
     /// Watches the balance that the last new transaction needed, if L1 rejected that transaction
@@ -201,8 +214,9 @@ impl TxManager {
                 Some((nonce, slot)) => self.take_over(nonce, slot, purpose, request).await?,
                 None => vec![self.first(purpose, request).await?],
             };
+            let nonce = open.last().map_or(0, |row| row.nonce);
             match self.settle(open, Some((purpose, request)), deadline).await {
-                Ok(Some(outcome)) => return Ok(outcome),
+                Ok(Some(receipt)) => return Ok(self.outcome(nonce, &receipt, request).await),
                 // An earlier transaction of this node used the nonce, so check again.
                 Ok(None) => {}
                 Err(TxError::ForeignTransaction { address, nonce }) => {
@@ -219,7 +233,8 @@ impl TxManager {
 
     /// Marks journaled transactions as mined or final, and returns the pending nonces.
     async fn look(&self, final_block: u64) -> Result<BTreeMap<u64, Slot>, TxError> {
-        let Inner { client, store, .. } = self.inner.as_ref();
+        let Inner { client, journal, .. } = self.inner.as_ref();
+        let Some(store) = journal.store() else { return Ok(BTreeMap::new()) };
         let nonces = store.open_l1_nonces(self.address()).await?;
         if nonces.is_empty() {
             return Ok(BTreeMap::new());
@@ -279,7 +294,7 @@ impl TxManager {
         state: L1TxState,
     ) -> Result<(), TxError> {
         for row in slot.iter().filter(|row| row.id != winner && row.state != state) {
-            self.inner.store.set_l1_tx_state(row.id, state).await?;
+            self.inner.journal.set_state(row.id, state).await?;
         }
         Ok(())
     }
@@ -305,7 +320,8 @@ impl TxManager {
         purpose: &str,
         request: &TxRequest,
     ) -> Result<Option<TxOutcome>, TxError> {
-        let rows = self.inner.store.l1_txs_for(purpose).await?;
+        let Some(store) = self.inner.journal.store() else { return Ok(None) };
+        let rows = store.l1_txs_for(purpose).await?;
         let is_dropped = |row: &L1TxRow| row.state == L1TxState::Dropped;
         // An unfunded account leaves one dropped row at every attempt.
         let unused = match rows.iter().any(is_dropped) {
@@ -323,5 +339,34 @@ impl TxManager {
             }
         }
         Ok(None)
+    }
+
+    async fn outcome(
+        &self,
+        nonce: u64,
+        receipt: &TransactionReceipt,
+        request: &TxRequest,
+    ) -> TxOutcome {
+        let block = receipt.block_number.unwrap_or_default();
+        let status = if receipt.status() {
+            TxStatus::Succeeded
+        } else {
+            // The call is repeated on the state after the block, which shows whether another sender
+            // was faster.
+            let at = BlockId::number(block);
+            let call = self.call(request);
+            TxStatus::Reverted(match self.inner.client.simulate(&call, at).await {
+                Err(L1Error::Reverted(reverted)) => Some(reverted),
+                _ => None,
+            })
+        };
+        TxOutcome {
+            hash: receipt.transaction_hash,
+            nonce,
+            block,
+            block_hash: receipt.block_hash.unwrap_or_default(),
+            gas_used: receipt.gas_used,
+            status,
+        }
     }
 }

@@ -1,6 +1,9 @@
 //! Assigns a transaction to a nonce: estimates gas and fees, journals it, and then broadcasts it.
 
-use alloy::rpc::types::{TransactionInput, TransactionRequest};
+use alloy::{
+    primitives::utils::format_units,
+    rpc::types::{TransactionInput, TransactionRequest},
+};
 use ande_store::{L1TxRow, L1TxState, StoreError};
 use ande_util::{clock::now_ms, failpoint::failpoint};
 use tracing::{info, warn};
@@ -8,7 +11,7 @@ use tracing::{info, warn};
 use super::{
     Fees, TxError, TxManager, TxRequest,
     draft::{Draft, same_call},
-    fees::{base_fee, calldata_floor},
+    fees::{asked_tip, base_fee, calldata_floor},
     manager::Slot,
     send::{Broadcast, classify, may_concern_blob_form},
     spare_gas,
@@ -48,8 +51,7 @@ impl TxManager {
         request: &TxRequest,
     ) -> Result<L1TxRow, TxError> {
         let gas = self.gas(request).await?;
-        let fees = self.suggested(request.blobs.is_some()).await?;
-        let fees = fees.check(&self.inner.config.fees)?;
+        let fees = self.first_fees(gas, request.blobs.is_some()).await?;
         self.journal_and_offer(purpose, &Draft::new(request, nonce, gas, fees)).await
     }
 
@@ -80,11 +82,11 @@ impl TxManager {
         info!(purpose, nonce, replaced = %last.purpose, "reusing a pending nonce for another L1 transaction");
         let gas = self.gas(request).await?;
         let old = self.highest_fees(&slot)?;
-        let fees = self.suggested(request.blobs.is_some()).await?;
+        let fees = self.suggested(gas, request.blobs.is_some()).await?;
         if self.is_in_no_pool(&slot).await? {
             // Higher fees would not help, and would be paid once the endpoints work again.
             for row in slot.drain(..) {
-                self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
+                self.inner.journal.set_state(row.id, L1TxState::Dropped).await?;
             }
         }
         let fees = if slot.is_empty() { fees } else { fees.replacing(old) };
@@ -94,8 +96,13 @@ impl TxManager {
         Ok(slot)
     }
 
-    pub(super) async fn suggested(&self, with_blobs: bool) -> Result<Fees, L1Error> {
-        Fees::suggested(&self.inner.client, &self.inner.config.fees, with_blobs).await
+    pub(super) async fn suggested(&self, gas: u64, with_blobs: bool) -> Result<Fees, L1Error> {
+        Fees::suggested(&self.inner.client, &self.inner.config.fees, gas, with_blobs).await
+    }
+
+    /// Returns the fees of a transaction that replaces no other, if the policy allows them.
+    pub(super) async fn first_fees(&self, gas: u64, with_blobs: bool) -> Result<Fees, TxError> {
+        self.suggested(gas, with_blobs).await?.check(&self.inner.config.fees)
     }
 
     fn highest_fees(&self, slot: &[L1TxRow]) -> Result<Fees, TxError> {
@@ -111,7 +118,11 @@ impl TxManager {
         Ok(highest)
     }
 
-    pub(super) async fn gas(&self, request: &TxRequest) -> Result<u64, TxError> {
+    /// Returns the gas limit of a request: its own, or an estimate with a margin.
+    ///
+    /// # Errors
+    /// [`TxError::WouldRevert`], [`TxError::InsufficientFunds`], or a failed request.
+    pub async fn gas(&self, request: &TxRequest) -> Result<u64, TxError> {
         let floor = calldata_floor(&request.input);
         let gas = match request.gas_limit {
             Some(gas) => gas,
@@ -120,7 +131,8 @@ impl TxManager {
                 match self.inner.client.estimate_gas(&call).await {
                     Ok(gas) => {
                         let latest = self.inner.client.latest_block().await?;
-                        gas.saturating_add(spare_gas(latest.is_amsterdam).max(gas / 5))
+                        let margin = spare_gas(latest.is_amsterdam).max(gas / 5);
+                        gas.saturating_add(margin).min(latest.max_transaction_gas().max(gas))
                     }
                     Err(L1Error::Reverted(reverted)) => {
                         return Err(TxError::WouldRevert(reverted));
@@ -146,7 +158,7 @@ impl TxManager {
     pub(super) fn call(&self, request: &TxRequest) -> TransactionRequest {
         TransactionRequest {
             from: Some(self.address()),
-            to: Some(request.to.into()),
+            to: Some(request.to),
             input: TransactionInput::new(request.input.clone()),
             value: Some(request.value).filter(|value| !value.is_zero()),
             // The contract checks the versioned hashes and never sees the blobs.
@@ -156,7 +168,11 @@ impl TxManager {
     }
 
     /// Writes the journal row durably, and only then broadcasts the transaction.
-    async fn journal_and_offer(&self, purpose: &str, draft: &Draft) -> Result<L1TxRow, TxError> {
+    pub(super) async fn journal_and_offer(
+        &self,
+        purpose: &str,
+        draft: &Draft,
+    ) -> Result<L1TxRow, TxError> {
         let (hash, raw) = draft.sign(self.inner.client.chain_id(), &self.inner.signer).await?;
         // Otherwise each attempt would leave another large rejected transaction in the journal.
         if let Some(limit) = self.inner.client.shared().limit_for(&raw).await {
@@ -172,9 +188,9 @@ impl TxManager {
             state: L1TxState::Prepared,
             created_at_ms: now_ms(),
         };
-        row.id = match self.inner.store.put_l1_tx(&row).await {
+        row.id = match self.inner.journal.put(&row).await {
             // The nonce came from an endpoint that is behind.
-            Err(StoreError::NonceUsed { nonce, .. }) => {
+            Err(TxError::Journal(StoreError::NonceUsed { nonce, .. })) => {
                 return Err(L1Error::UnknownBlock(format!("that used nonce {nonce}")).into());
             }
             put => put?,
@@ -208,7 +224,7 @@ impl TxManager {
         match answer {
             Broadcast::Accepted => {
                 if row.state == L1TxState::Prepared {
-                    self.inner.store.set_l1_tx_state(row.id, L1TxState::Broadcast).await?;
+                    self.inner.journal.set_state(row.id, L1TxState::Broadcast).await?;
                     row.state = L1TxState::Broadcast;
                 }
                 failpoint("tx-after-broadcast").await;
@@ -220,12 +236,12 @@ impl TxManager {
                 Ok(())
             }
             Broadcast::InsufficientFunds(message) => {
-                self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
+                self.inner.journal.set_state(row.id, L1TxState::Dropped).await?;
                 let message = message.clone();
                 Err(TxError::InsufficientFunds { address: self.address(), message })
             }
             Broadcast::Refused(reason) => {
-                self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
+                self.inner.journal.set_state(row.id, L1TxState::Dropped).await?;
                 if may_concern_blob_form(reason)
                     && let Some(sidecar) = Draft::from_row(row)?.blobs
                 {
@@ -267,7 +283,7 @@ impl TxManager {
     ) -> Result<(), TxError> {
         let Some(last) = slot.last().cloned() else { return Ok(()) };
         let old = self.highest_fees(slot)?;
-        let suggested = self.suggested(draft.blobs.is_some()).await?;
+        let suggested = self.suggested(draft.gas, draft.blobs.is_some()).await?;
         // Higher fees would not help, and would be paid once the endpoints work again.
         if last.purpose == purpose
             && old.cover(suggested)
@@ -275,13 +291,18 @@ impl TxManager {
         {
             return Ok(());
         }
-        let mut fees = suggested.replacing(old);
+        let policy = &self.inner.config.fees;
+        let asked = asked_tip(&self.inner.client).await?.min(policy.max_fee / 2);
+        let mut fees = suggested.with_tip(asked).replacing(old);
         if cause == Cause::Underpriced && slot.len() > 1 {
             // The usual increase was not enough for a replacement.
             fees = fees.outbidding(old, base_fee(&self.inner.client.latest_block().await?));
         }
-        match fees.check(&self.inner.config.fees) {
+        match fees.check(policy) {
             Ok(fees) => {
+                let cap = format_units(fees.cap, "gwei").unwrap_or_default();
+                let cap = cap.trim_end_matches('0').trim_end_matches('.');
+                self.inner.client.report(&format!("raising the fee to at most {cap} gwei per gas"));
                 draft.fees = fees;
                 let row = self.journal_and_offer(purpose, &draft).await?;
                 slot.push(row);

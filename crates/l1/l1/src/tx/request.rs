@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use alloy::primitives::{Address, B256, Bytes, U256};
+use alloy::primitives::{Address, B256, Bytes, TxKind, U256};
 use ande_contracts::Reverted;
 
-use crate::BlobBundle;
+use crate::{BlobBundle, MinedTransaction};
 
 /// Gas to add to an estimate, for work that a transaction has to do because another one came first:
 /// launching the chain, opening an epoch with a changed validator set, or taking one of fifty seats
@@ -19,8 +19,8 @@ pub const fn spare_gas(is_amsterdam: bool) -> u64 {
 /// A call to a contract.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TxRequest {
-    /// The contract.
-    pub to: Address,
+    /// The contract, or the creation of one.
+    pub to: TxKind,
     /// Encoded call.
     pub input: Bytes,
     /// Wei that the call transfers.
@@ -35,7 +35,13 @@ impl TxRequest {
     /// A call without ether or blobs, whose gas is estimated.
     #[must_use]
     pub const fn call(to: Address, input: Bytes) -> Self {
-        Self { to, input, value: U256::ZERO, gas_limit: None, blobs: None }
+        Self { to: TxKind::Call(to), input, value: U256::ZERO, gas_limit: None, blobs: None }
+    }
+
+    /// Whether a transaction makes this call. A call with blobs is never recognized.
+    pub(super) fn is_made_by(&self, mined: &MinedTransaction) -> bool {
+        (mined.to, mined.value, &mined.input) == (self.to.into_to(), self.value, &self.input)
+            && self.blobs.is_none()
     }
 }
 

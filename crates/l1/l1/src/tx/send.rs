@@ -48,8 +48,7 @@ pub fn classify(message: &str) -> Broadcast {
     ]) {
         Broadcast::InsufficientFunds(message.to_owned())
     } else if has(&["exceeds the configured cap", "fee cap exceeded"]) {
-        let remedy =
-            "raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap; Besu: --rpc-tx-feecap)";
+        let remedy = "wait for cheaper gas, or raise the fee cap of the L1 node (geth, reth: --rpc.txfeecap; Besu: --rpc-tx-feecap)";
         Broadcast::Refused(format!("{message}; {remedy}"))
     } else if may_concern_blob_form(message)
         || has(&[

@@ -45,7 +45,7 @@ impl TxTurn<'_> {
     ) -> Result<Queued, TxError> {
         let manager = self.manager;
         let lowest = manager.client().mined_nonce(manager.address()).await?;
-        let open = manager.inner.store.open_l1_txs(manager.address(), lowest..=u64::MAX).await?;
+        let open = manager.inner.journal.open(manager.address(), lowest..=u64::MAX).await?;
         let mut slots = open.chunk_by(|one, other| one.nonce == other.nonce);
         let mut last = &open[..0];
         for (nonce, expected) in (lowest..).zip(before) {

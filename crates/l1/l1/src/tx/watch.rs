@@ -1,47 +1,62 @@
-//! Watches a pending nonce until one of its transactions is mined, and bumps fees meanwhile.
+//! Watches a pending nonce until one of its transactions is confirmed, and raises fees meanwhile.
 
 use std::time::{Duration, Instant};
 
-use alloy::{eips::BlockId, rpc::types::TransactionReceipt};
+use alloy::rpc::types::TransactionReceipt;
 use ande_store::{L1TxRow, L1TxState};
 use ande_util::{clock::now_ms, failpoint::failpoint};
 use tracing::debug;
 
 use super::{
-    TxError, TxManager, TxOutcome, TxRequest, TxStatus, draft::same_call, manager::Slot,
-    offer::Cause, send::Broadcast,
+    TxError, TxManager, TxRequest,
+    draft::{Draft, same_call},
+    fees::base_fee,
+    manager::Slot,
+    offer::Cause,
+    send::Broadcast,
 };
-use crate::L1Error;
+use crate::{L1Error, MinedTransaction};
 
-/// Number of polls that find a nonce used without a receipt before another sender is assumed.
-const FOREIGN_AFTER: u32 = 5;
+/// Number of polls that find a nonce used without a receipt before its transaction is searched for.
+const SEARCH_AFTER: u32 = 5;
+/// A command's first poll interval. It doubles, so that a chain that mines at once causes no delay.
+const FIRST_POLL_INTERVAL: Duration = Duration::from_millis(25);
+/// A command gives up after this many rebroadcasts with an unknown error and without an effect.
+const MAX_UNCLEAR: u32 = 3;
+
+/// The journal purpose and the call for which a caller waits.
+type Wanted<'a> = Option<(&'a str, &'a TxRequest)>;
 
 /// The result of one poll of a pending nonce.
 enum Progress {
     /// No transaction has enough confirmations yet.
     Open,
     /// A transaction has enough confirmations. `None` if it is not the wanted call.
-    Settled(Option<TxOutcome>),
+    Settled(Option<Box<TransactionReceipt>>),
 }
 
-/// What replaces a transaction that takes too long.
+/// The transaction that replaces one which takes too long.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Remedy {
     /// The same call with higher fees.
     Bump,
+    /// The same, but never in place of another program's pending transaction.
+    BumpOwn,
     /// The cheapest empty transaction that the mempool allows, which only uses up the nonce.
     Cancel,
 }
 
 /// The timers of a pending nonce.
-struct Watch {
+pub(super) struct Watch {
     remedy: Remedy,
     started: Instant,
-    offered: Instant,
+    /// The time of the last broadcast, or `None` if the next one is due.
+    offered: Option<Instant>,
     replaced: Instant,
-    /// Consecutive polls in which the nonce was used but none of this node's transactions was
-    /// found.
+    /// Consecutive polls in which the nonce was used but no own transaction was found.
     unseen: u32,
+    /// Consecutive rebroadcasts that were neither accepted nor rejected.
+    unclear: u32,
 }
 
 impl Watch {
@@ -51,7 +66,13 @@ impl Watch {
         let now = Instant::now();
         let age = slot.last().map_or(0, |row| now_ms().saturating_sub(row.created_at_ms));
         let replaced = now.checked_sub(Duration::from_millis(age)).unwrap_or(now);
-        Self { remedy, started: now, offered: now, replaced, unseen: 0 }
+        // No endpoint has accepted a prepared transaction, and a reorg has removed a mined one.
+        let offered = slot.last().filter(|row| row.state == L1TxState::Broadcast).map(|_| now);
+        Self { remedy, started: now, offered, replaced, unseen: 0, unclear: 0 }
+    }
+
+    pub(super) fn of_command(slot: &Slot, shares_nonces: bool) -> Self {
+        Self::new(if shares_nonces { Remedy::BumpOwn } else { Remedy::Bump }, slot)
     }
 }
 
@@ -61,36 +82,61 @@ impl TxManager {
     /// Transient L1 errors are retried until the deadline.
     pub(super) async fn settle(
         &self,
-        slot: Slot,
-        wanted: Option<(&str, &TxRequest)>,
+        mut slot: Slot,
+        wanted: Wanted<'_>,
         deadline: Instant,
-    ) -> Result<Option<TxOutcome>, TxError> {
+    ) -> Result<Option<TransactionReceipt>, TxError> {
         let watch = Watch::new(Remedy::Bump, &slot);
-        self.watch(slot, wanted, watch, deadline).await
+        self.watch(&mut slot, wanted, watch, deadline).await
     }
 
     /// Clears a pending nonce that blocks a transaction for the other mempool (blob or regular).
     /// Waits for it to be mined, and cancels it if that takes too long. The owner of a cancelled
     /// call has to send that call again.
-    pub(super) async fn clear(&self, slot: Slot, deadline: Instant) -> Result<(), TxError> {
+    pub(super) async fn clear(&self, mut slot: Slot, deadline: Instant) -> Result<(), TxError> {
         let watch = Watch::new(Remedy::Cancel, &slot);
-        self.watch(slot, None, watch, deadline).await.map(|_| ())
+        self.watch(&mut slot, None, watch, deadline).await.map(|_| ())
     }
 
-    async fn watch(
+    /// Settles a nonce again that a reorg has freed. Returns `false` if no transaction of the
+    /// journal was mined with that nonce.
+    pub(super) async fn restore(&self, nonce: u64, deadline: Instant) -> Result<bool, TxError> {
+        let slot = self.inner.journal.open(self.address(), nonce..=nonce).await?;
+        if !slot.iter().any(|row| matches!(row.state, L1TxState::Mined { .. })) {
+            return Ok(false);
+        }
+        if self.mined_of(&slot).await?.is_none() {
+            let text =
+                format!("a reorg removed the transaction with nonce {nonce}; sending it again");
+            self.client().report(&text);
+        }
+        match Box::pin(self.settle(slot, None, deadline)).await {
+            Ok(_) | Err(TxError::ForeignTransaction { .. }) => Ok(true),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(super) async fn watch(
         &self,
-        mut slot: Slot,
-        wanted: Option<(&str, &TxRequest)>,
+        slot: &mut Slot,
+        wanted: Wanted<'_>,
         mut watch: Watch,
         deadline: Instant,
-    ) -> Result<Option<TxOutcome>, TxError> {
+    ) -> Result<Option<TransactionReceipt>, TxError> {
         let config = &self.inner.config;
         loop {
-            match self.advance(&mut slot, wanted, &mut watch).await {
-                Ok(Progress::Settled(outcome)) => return Ok(outcome),
+            match self.advance(slot, wanted, &mut watch, deadline).await {
+                Ok(Progress::Settled(receipt)) => return Ok(receipt.map(|it| *it)),
                 Ok(Progress::Open) => {}
                 Err(TxError::L1(error)) if error.is_transient() => {
                     debug!(%error, "cannot query the status of an L1 transaction");
+                    self.client().report(&format!("{error}; trying again"));
+                }
+                // A command must not end while an earlier offer can still be mined.
+                Err(error @ (TxError::Refused(_) | TxError::InsufficientFunds { .. }))
+                    if self.is_for_command() && self.is_known(slot).await =>
+                {
+                    self.client().report(&format!("{error}; the earlier offer stays pending"));
                 }
                 Err(error) => return Err(error),
             }
@@ -99,7 +145,11 @@ impl TxManager {
                 let seconds = config.send_timeout.as_secs();
                 return Err(TxError::Timeout { purpose, seconds });
             }
-            tokio::time::sleep(config.poll_interval).await;
+            let interval = match self.is_for_command() {
+                true => watch.started.elapsed().clamp(FIRST_POLL_INTERVAL, config.poll_interval),
+                false => config.poll_interval,
+            };
+            tokio::time::sleep(interval).await;
         }
     }
 
@@ -107,105 +157,162 @@ impl TxManager {
     async fn advance(
         &self,
         slot: &mut Slot,
-        wanted: Option<(&str, &TxRequest)>,
+        wanted: Wanted<'_>,
         watch: &mut Watch,
+        deadline: Instant,
     ) -> Result<Progress, TxError> {
+        let depth = self.inner.config.confirmations;
         if let Some((row, receipt)) = self.mined_of(slot).await? {
-            watch.unseen = 0;
-            return if self.deep_enough(&receipt).await? {
-                self.finish(row, &receipt, wanted).await.map(Progress::Settled)
-            } else {
-                Ok(Progress::Open)
+            // If a reorg removes the transaction, it is sent again at once.
+            (watch.unseen, watch.offered) = (0, None);
+            let block = receipt.block_number.unwrap_or(u64::MAX);
+            let is_confirmed = self.client().is_confirmed(block, receipt.block_hash, depth).await?;
+            return match is_confirmed {
+                true => self.finish(row, receipt, wanted).await,
+                false => Ok(Progress::Open),
             };
         }
-        let Some(last) = slot.last() else { return Ok(Progress::Settled(None)) };
-        let nonce = last.nonce;
-        if self.inner.client.mined_nonce(self.address()).await? > nonce {
+        let Some(nonce) = slot.last().map(|last| last.nonce) else {
+            return Ok(Progress::Settled(None));
+        };
+        let used = self.client().mined_nonce(self.address()).await?;
+        if used > nonce {
             watch.unseen += 1;
-            if watch.unseen < FOREIGN_AFTER {
-                return Ok(Progress::Open);
-            }
-            for row in slot {
-                self.inner.store.set_l1_tx_state(row.id, L1TxState::Dropped).await?;
-            }
-            return Err(TxError::ForeignTransaction { address: self.address(), nonce });
+            return match watch.unseen >= SEARCH_AFTER {
+                true => self.yield_to_holder(nonce, slot, wanted).await,
+                false => Ok(Progress::Open),
+            };
         }
         watch.unseen = 0;
-        let config = &self.inner.config;
-        if watch.replaced.elapsed() >= config.resubmit_after {
-            watch.replaced = Instant::now();
-            watch.offered = Instant::now();
-            match watch.remedy {
-                Remedy::Bump => self.bump(slot, Cause::Late).await?,
-                Remedy::Cancel => self.cancel(slot).await?,
-            }
-        } else if watch.offered.elapsed() >= config.rebroadcast_after {
-            watch.offered = Instant::now();
-            if self.offer(last).await? == Broadcast::Underpriced {
-                self.bump(slot, Cause::Underpriced).await?;
-            }
-        } else if watch.started.elapsed() < config.poll_interval
-            && last.state == L1TxState::Prepared
-            && self.offer(last).await? == Broadcast::Underpriced
-        {
-            // Rejected at once: another transaction holds the nonce in the mempool.
-            self.bump(slot, Cause::Underpriced).await?;
+        if used < nonce && self.restore(used, deadline).await? {
+            watch.offered = None;
+            return Ok(Progress::Open);
         }
-        Ok(Progress::Open)
+        self.push(nonce, slot, watch).await.map(|()| Progress::Open)
     }
 
-    async fn deep_enough(&self, receipt: &TransactionReceipt) -> Result<bool, L1Error> {
-        if self.inner.config.confirmations <= 1 {
-            return Ok(true);
+    /// Rebroadcasts or replaces the transaction of an unused nonce, if that is due.
+    async fn push(&self, nonce: u64, slot: &mut Slot, watch: &mut Watch) -> Result<(), TxError> {
+        let (config, now) = (&self.inner.config, Instant::now());
+        let cause = if watch.replaced.elapsed() >= config.resubmit_after {
+            (watch.replaced, watch.offered) = (now, Some(now));
+            if watch.remedy == Remedy::Cancel {
+                return self.cancel(slot).await;
+            }
+            Cause::Late
+        } else if watch.offered.is_none_or(|at| at.elapsed() >= config.rebroadcast_after) {
+            watch.offered = Some(now);
+            let Some(cause) = self.rebroadcast(slot, watch).await? else { return Ok(()) };
+            cause
+        } else {
+            return Ok(());
+        };
+        if watch.remedy == Remedy::BumpOwn
+            && self.client().pending_nonce(self.address()).await? > nonce
+            && !self.is_known(slot).await
+        {
+            let blocked = TxError::Blocked { address: self.address(), nonce };
+            self.client().report(&format!("waiting, because {blocked}"));
+            return Ok(());
         }
-        let latest = self.inner.client.latest_number().await?;
-        let block = receipt.block_number.unwrap_or(u64::MAX);
-        Ok(latest.saturating_add(1) >= block.saturating_add(self.inner.config.confirmations))
+        self.bump(slot, cause).await
+    }
+
+    /// Sends the newest transaction of a slot again. Returns the reason to replace it, if any.
+    async fn rebroadcast(
+        &self,
+        slot: &mut Slot,
+        watch: &mut Watch,
+    ) -> Result<Option<Cause>, TxError> {
+        let Some(last) = slot.last_mut() else { return Ok(None) };
+        let answer = self.offer(last).await?;
+        match answer {
+            Broadcast::Underpriced => return Ok(Some(Cause::Underpriced)),
+            Broadcast::Accepted => (last.state, watch.unclear) = (L1TxState::Broadcast, 0),
+            _ => {}
+        }
+        let (hash, cap) = (last.hash, Draft::from_row(last)?.fees.cap);
+        if let Broadcast::Unclear(reason) = answer {
+            watch.unclear += 1;
+            if self.is_for_command() && watch.unclear >= MAX_UNCLEAR && !self.is_known(slot).await {
+                return Err(TxError::NotAccepted(reason));
+            }
+        }
+        if watch.started.elapsed() >= self.inner.config.rebroadcast_after {
+            self.client().report(&format!("waiting for a block that includes {hash}"));
+        }
+        // A mempool keeps a transaction whose fee cap is below the base fee, but no block takes it.
+        let is_priced_out = base_fee(&self.client().latest_block().await?) > cap;
+        Ok((is_priced_out && watch.remedy != Remedy::Cancel).then_some(Cause::Late))
+    }
+
+    /// Whether an endpoint has accepted a transaction of the slot, or shows one now.
+    async fn is_known(&self, slot: &Slot) -> bool {
+        for row in slot {
+            if row.state != L1TxState::Prepared
+                || matches!(self.client().transaction(row.hash).await, Ok(Some(_)))
+            {
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Handles a nonce that is used although the endpoint has no receipt for the slot.
+    async fn yield_to_holder(
+        &self,
+        nonce: u64,
+        slot: &Slot,
+        wanted: Wanted<'_>,
+    ) -> Result<Progress, TxError> {
+        let holder = self.confirmed_holder(nonce).await?;
+        // An endpoint can serve a block before its receipts.
+        let Some(holder) = holder.filter(|it| slot.iter().all(|row| row.hash != it.hash)) else {
+            return Ok(Progress::Open);
+        };
+        // A wallet or an earlier run may have sent the same call with other fees.
+        let mut receipt = None;
+        if wanted.is_some_and(|(_, request)| request.is_made_by(&holder)) {
+            let Some(found) = self.client().receipt(holder.hash).await? else {
+                return Ok(Progress::Open);
+            };
+            receipt = Some(Box::new(found));
+        }
+        for row in slot {
+            self.inner.journal.set_state(row.id, L1TxState::Dropped).await?;
+        }
+        let foreign = TxError::ForeignTransaction { address: self.address(), nonce };
+        receipt.map(|it| Progress::Settled(Some(it))).ok_or(foreign)
+    }
+
+    /// Returns the transaction that has used a nonce, once it has enough confirmations.
+    pub(super) async fn confirmed_holder(
+        &self,
+        nonce: u64,
+    ) -> Result<Option<MinedTransaction>, L1Error> {
+        let (client, address) = (self.client(), self.address());
+        if client.mined_nonce(address).await? <= nonce {
+            return Ok(None);
+        }
+        let holder = client.transaction_with_nonce(address, nonce).await?;
+        client.saw_receipt_in(holder.block());
+        let depth = self.inner.config.confirmations;
+        Ok(client.is_confirmed(holder.block(), holder.block_hash, depth).await?.then_some(holder))
     }
 
     async fn finish(
         &self,
         row: &L1TxRow,
-        receipt: &TransactionReceipt,
-        wanted: Option<(&str, &TxRequest)>,
-    ) -> Result<Option<TxOutcome>, TxError> {
+        receipt: TransactionReceipt,
+        wanted: Wanted<'_>,
+    ) -> Result<Progress, TxError> {
         failpoint("tx-after-mined").await;
         let block = receipt.block_number.unwrap_or_default();
-        self.inner.store.set_l1_tx_state(row.id, L1TxState::Mined { block }).await?;
-        match wanted {
-            Some((purpose, request)) if row.purpose == purpose && same_call(row, request)? => {
-                Ok(Some(self.outcome(row.nonce, receipt, request).await))
-            }
-            _ => Ok(None),
-        }
-    }
-
-    pub(super) async fn outcome(
-        &self,
-        nonce: u64,
-        receipt: &TransactionReceipt,
-        request: &TxRequest,
-    ) -> TxOutcome {
-        let block = receipt.block_number.unwrap_or_default();
-        let status = if receipt.status() {
-            TxStatus::Succeeded
-        } else {
-            // The call is repeated on the state after the block, which shows whether another sender
-            // was faster.
-            let at = BlockId::number(block);
-            let call = self.call(request);
-            TxStatus::Reverted(match self.inner.client.simulate(&call, at).await {
-                Err(L1Error::Reverted(reverted)) => Some(reverted),
-                _ => None,
-            })
+        self.inner.journal.set_state(row.id, L1TxState::Mined { block }).await?;
+        let is_wanted = match wanted {
+            Some((purpose, request)) => row.purpose == purpose && same_call(row, request)?,
+            None => false,
         };
-        TxOutcome {
-            hash: receipt.transaction_hash,
-            nonce,
-            block,
-            block_hash: receipt.block_hash.unwrap_or_default(),
-            gas_used: receipt.gas_used,
-            status,
-        }
+        Ok(Progress::Settled(is_wanted.then(|| Box::new(receipt))))
     }
 }

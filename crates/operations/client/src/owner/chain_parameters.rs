@@ -70,7 +70,7 @@ pub(super) struct ChainParameters<'a> {
 impl<'a> ChainParameters<'a> {
     /// Reads `AndeForks`, if the genesis names it.
     pub(super) async fn read(deployment: &Deployment, launched: &'a Launched) -> Result<Self> {
-        let (client, mut read) = (deployment.client().await?, ContractForks::default());
+        let (client, mut read) = (deployment.client.clone(), ContractForks::default());
         let block = client.latest_block().await?;
         if let Some(address) = launched.genesis.fork_contract() {
             let contract = ForkContract { address, consensus: *deployment.consensus.address() };
@@ -133,8 +133,7 @@ impl<'a> ChainParameters<'a> {
             let blocks = u64::from(config.rotationInterval) * u64::from(config.windowsPerEpoch);
             let timing =
                 Timing::at_best(settings.block_time, settings.batcher.interval, Duration::ZERO);
-            let timing =
-                timing.measured(&deployment.client().await?, self.launched.finality).await?;
+            let timing = timing.measured(&deployment.client, self.launched.finality).await?;
             check_timing(blocks, &timing).wrap_err(
                 "the chain would wait for L1 in every epoch, so choose a longer blockTimeMs or a \
                  shorter batchIntervalMs",

@@ -12,6 +12,7 @@ use super::{
     parameters::{date, format_duration},
     session::Session,
 };
+use crate::provider::call_bounded;
 use crate::{provider::l1_time, send::Call, text::note};
 
 /// Returns the change that announces `fork` for the Unix time `at`. `contract` names `AndeForks`
@@ -86,7 +87,7 @@ pub async fn cancel_fork(
         bail!("{} is locked in for {}, which cannot change", locked.name, date(locked.time));
     }
     if is_in_effect {
-        let client = session.deployment.client().await?;
+        let client = session.deployment.client.clone();
         let contract = ForkContract { address, consensus: state.consensus };
         let read = contract.read(&client, &client.latest_block().await?, &<_>::default()).await?;
         if let Some(locked) = read.changes.last().filter(|it| it.time > now) {
@@ -110,7 +111,7 @@ pub(super) async fn read(
         ensure!(address == read_by_nodes, "the nodes read {read_by_nodes}; remove --forks");
     }
     let consensus = &session.deployment.consensus;
-    let state = AndeForks::new(address, consensus.provider()).state().call().await;
+    let state = call_bounded(AndeForks::new(address, consensus.provider()).state()).await;
     let state = state.wrap_err_with(|| format!("the contract at {address} is not AndeForks"))?;
     ensure!(
         state.consensus == *consensus.address(),

@@ -6,6 +6,7 @@ use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
 
 use super::{action, operation::State, timelock::Timelock};
+use crate::provider::call_bounded;
 use crate::{
     deployment::Deployment,
     proposal::{Administered, BridgeContracts},
@@ -110,7 +111,7 @@ impl Session {
     async fn proposal_of(&self, calls: &[Call]) -> Option<u64> {
         let admin = &self.administered.as_ref()?.admin;
         let call = calls.iter().rfind(|call| call.to == *admin.address())?;
-        let open = admin.openProposal().call().await.ok()?.proposal;
+        let open = call_bounded(admin.openProposal()).await.ok()?.proposal;
         (call.input == proposeCall { calls: open.calls }.abi_encode()).then_some(open.id)
     }
 }

@@ -10,6 +10,7 @@ use super::{
     contracts::{Administered, is_message},
     status::require_open,
 };
+use crate::provider::call_bounded;
 use crate::{
     committee::{Member, compose},
     owner::{Change, Outcome, Session, apply},
@@ -37,7 +38,8 @@ pub async fn replace_attesters(
     let contracts = session.bridge()?;
     let members = compose(contracts.l1(), members, threshold).await?;
     ensure!(
-        unless_failed(contracts.attesters.committee().call().await)?.as_ref() != Some(&members),
+        unless_failed(call_bounded(contracts.attesters.committee()).await)?.as_ref()
+            != Some(&members),
         "this is already the attester committee, so there is nothing to propose"
     );
     let data = AndeAttesters::setCommitteeCall { members }.abi_encode().into();
@@ -81,7 +83,7 @@ pub async fn refund(
 /// Returns the change that withdraws the open proposal, whose number must be `id`.
 pub async fn withdraw(session: &Session, id: u64) -> Result<Change> {
     let admin = &session.administered()?.admin;
-    require_open(id, admin.openProposal().call().await?.proposal.id)?;
+    require_open(id, call_bounded(admin.openProposal()).await?.proposal.id)?;
     let call = Call::new(*admin.address(), &AndeAdmin::withdrawCall { id });
     Ok(Change { call, is_in_effect: false })
 }
@@ -89,7 +91,7 @@ pub async fn withdraw(session: &Session, id: u64) -> Result<Change> {
 async fn proposal(session: &Session, calls: Vec<AndeAdmin::Call>) -> Result<Change> {
     let contracts = session.administered()?;
     rehearse(contracts, &calls, session.sender.sends()).await?;
-    let open = contracts.admin.openProposal().call().await?.proposal;
+    let open = call_bounded(contracts.admin.openProposal()).await?.proposal;
     let is_in_effect = open.calls == calls;
     if open.id != 0 && !is_in_effect {
         note(&format!("this replaces the open proposal {}, whose votes are then lost", open.id));

@@ -8,6 +8,7 @@ use super::{
     calls::{DescribedCall, describe},
     contracts::Administered,
 };
+use crate::provider::call_bounded;
 use crate::{
     deployment::Deployment,
     provider::{l1_time, unless_failed},
@@ -124,7 +125,7 @@ pub async fn open_proposal(
     deployment: &Deployment,
     contracts: &Administered,
 ) -> Result<Option<Proposal>> {
-    let open = contracts.admin.openProposal().call().await?;
+    let open = call_bounded(contracts.admin.openProposal()).await?;
     let (id, proposed_at) = (open.proposal.id, open.proposal.proposedAt);
     if id == 0 {
         return Ok(None);
@@ -138,7 +139,7 @@ pub async fn open_proposal(
     };
     let (committee, needs_attesters) = match &contracts.bridge {
         Some(it) => (
-            unless_failed(it.attesters.committee().call().await)?,
+            unless_failed(call_bounded(it.attesters.committee()).await)?,
             unless_failed(it.bridge.isCurrent().call().await)? != Some(true),
         ),
         None => (None, false),

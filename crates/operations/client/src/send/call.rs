@@ -21,11 +21,11 @@ pub struct Call {
     /// The function's signature, unless the calldata came encoded.
     signature: Option<&'static str>,
     /// The gas limit, if it must not be estimated.
-    gas: Option<u64>,
+    pub(super) gas: Option<u64>,
     /// The gas that is added to the estimate.
     pub(super) extra_gas: u64,
-    /// The chain ID to sign for, if the endpoint must not choose it.
-    chain_id: Option<u64>,
+    /// The rollup's chain ID, or `None` for a call on L1.
+    pub(super) chain_id: Option<u64>,
 }
 
 impl Call {
@@ -62,8 +62,8 @@ impl Call {
         Self { extra_gas, ..self }
     }
 
-    /// Fixes the chain ID. A rollup node that claimed the ID of another chain would otherwise get a
-    /// signature that spends the account's ether there.
+    /// Makes this a call on the rollup with this chain ID. A node that claimed the ID of another
+    /// chain would otherwise get a signature that spends the account's ether there.
     pub fn chain_id(self, chain_id: u64) -> Self {
         Self { chain_id: Some(chain_id), ..self }
     }

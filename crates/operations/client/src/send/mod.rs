@@ -8,65 +8,119 @@ pub mod safe_batch;
 use std::error::Error;
 
 use alloy::{
-    contract::Error as CallError,
-    providers::{DynProvider, Provider as _, ProviderBuilder, SendableTx},
-    rpc::types::TransactionReceipt,
-    signers::local::PrivateKeySigner,
-    transports::TransportError,
+    contract::Error as CallError, eips::BlockId, primitives::U256, rpc::types::TransactionReceipt,
+    signers::local::PrivateKeySigner, transports::TransportError,
 };
 use ande_contracts::Reverted;
-use ande_l1::{L1Block, spare_gas};
-use eyre::{Report, Result, bail, ensure};
+use ande_l1::{L1Client, L1Error, Terms, TxError, TxKey, TxManager, TxRequest};
+use ande_primitives::ValidatorKey;
+use eyre::{Report, Result, ensure, eyre};
+use url::Url;
 
 pub use self::call::{Call, quoted};
-use crate::pending_transaction::PendingTransaction;
+use crate::{
+    amount::format_units,
+    provider::{client, connect},
+    text::note,
+};
 
-/// Maximum number of nonces tried. A node that posts batches with the same key may take a nonce
-/// first.
-const MAX_NONCE_ATTEMPTS: usize = 10;
+const REJECTS: &str = "the contract rejects the call";
 
-/// Sends a transaction and waits for its inclusion.
+/// Sends a call to the chain at `url`, and waits until it is confirmed.
 ///
 /// # Errors
 /// The simulation reverts, in which case nothing was sent, or sending fails.
-pub async fn send(
-    chain: &DynProvider,
-    call: &Call,
-    payer: &PrivateKeySigner,
-) -> Result<TransactionReceipt> {
-    let (chain, mut request) = (chain.root(), call.request(payer.address()));
+pub async fn send(url: &Url, call: &Call, payer: &PrivateKeySigner) -> Result<TransactionReceipt> {
+    let manager = match call.chain_id {
+        Some(chain_id) => rollup_manager(client(url, chain_id)?, local_key(payer)?),
+        None => l1_manager(connect(url).await?, payer).await?,
+    };
+    send_by(&manager, call).await
+}
+
+/// Like [`send`], with a given transaction manager.
+pub async fn send_by(manager: &TxManager, call: &Call) -> Result<TransactionReceipt> {
+    let request = TxRequest::call(call.to, call.input.clone());
+    let request = TxRequest { value: call.value, gas_limit: call.gas, ..request };
     // Simulate first, so that a revert costs nothing and comes with its reason.
-    chain.call(request.clone()).await.map_err(|error| refused(error.into()))?;
-    if request.gas.is_none() {
-        let latest: Option<L1Block> =
-            chain.client().request("eth_getBlockByNumber", ("latest", false)).await?;
-        let spare = spare_gas(latest.is_some_and(|block| block.is_amsterdam));
-        let estimate = chain.estimate_gas(request.clone()).await;
-        let estimate = estimate.map_err(|error| refused(error.into()))?;
-        request.gas = Some(estimate.saturating_add(spare).saturating_add(call.extra_gas));
+    let simulated = call.request(manager.address());
+    let gas = match call.gas {
+        Some(gas) => match manager.client().simulate(&simulated, BlockId::latest()).await {
+            Ok(()) => Ok(gas),
+            Err(L1Error::Reverted(reverted)) => Err(TxError::WouldRevert(reverted)),
+            Err(error) => Err(error.into()),
+        },
+        None => manager.gas(&request).await.map(|gas| gas.saturating_add(call.extra_gas)),
+    };
+    let gas_limit = match gas {
+        Ok(gas) => Some(gas),
+        Err(error) => return Err(explain(manager, error).await),
+    };
+    submit(manager, &TxRequest { gas_limit, ..request }, Terms::default()).await
+}
+
+/// Sends a transaction that must succeed, and waits until it is confirmed.
+pub async fn submit(
+    manager: &TxManager,
+    request: &TxRequest,
+    terms: Terms,
+) -> Result<TransactionReceipt> {
+    let receipt = match Box::pin(manager.send_once(request, terms)).await {
+        Ok(receipt) => receipt,
+        Err(error) => return Err(explain(manager, error).await),
+    };
+    let hash = receipt.transaction_hash;
+    ensure!(
+        receipt.status(),
+        "transaction {hash} reverted because the state changed after its simulation; try again"
+    );
+    // A later step of the command may fail, and the user must then know of this one.
+    note(&format!("{hash} is in block {}", receipt.block_number.unwrap_or_default()));
+    Ok(receipt)
+}
+
+/// Creates a command's transaction manager for L1.
+pub async fn l1_manager(l1: L1Client, key: &PrivateKeySigner) -> Result<TxManager> {
+    let confirmations = l1.confirmations().await;
+    Ok(TxManager::for_command(l1, local_key(key)?, confirmations, Box::new(|_, _| Ok(()))))
+}
+
+/// Creates a command's transaction manager for the rollup, whose blocks are certified at once.
+pub fn rollup_manager(rollup: L1Client, key: TxKey) -> TxManager {
+    TxManager::for_command(rollup, key, 1, Box::new(|_, _| Ok(())))
+}
+
+/// Converts an account's key for a transaction manager.
+pub fn local_key(key: &PrivateKeySigner) -> Result<TxKey> {
+    Ok(TxKey::Local(ValidatorKey::from_bytes(&key.to_bytes().0)?))
+}
+
+/// Words an error of the transaction manager for the user of a command.
+pub async fn explain(manager: &TxManager, error: TxError) -> Report {
+    match error {
+        TxError::WouldRevert(reverted) => eyre!("{REJECTS}: {reverted}"),
+        TxError::InsufficientFunds { address, message } => {
+            let needed = *manager.unaffordable().borrow();
+            let balance = manager.client().balance(address).await.ok();
+            match needed.zip(balance).filter(|(needed, balance)| needed > balance) {
+                Some((needed, balance)) => eyre!(
+                    "{address} has too little ether: send it at least {} ether, and run this \
+                     command again",
+                    ether(needed - balance)
+                ),
+                None => eyre!("{address} has too little ether: {message}"),
+            }
+        }
+        TxError::ForeignTransaction { address, nonce } => {
+            eyre!("another transaction from {address} took the nonce {nonce}; try again")
+        }
+        error => error.into(),
     }
-    let wallet = ProviderBuilder::default()
-        .with_gas_estimation()
-        .with_simple_nonce_management()
-        .fetch_chain_id()
-        .wallet(payer.clone())
-        .connect_provider(chain.clone());
-    for _ in 0..MAX_NONCE_ATTEMPTS {
-        let filled = wallet.fill(request.clone()).await;
-        let SendableTx::Envelope(transaction) = filled.map_err(|error| refused(error.into()))?
-        else {
-            bail!("the transaction cannot be signed");
-        };
-        let pending = PendingTransaction { chain, from: payer.address(), transaction };
-        let Some(receipt) = pending.send().await? else { continue };
-        let hash = receipt.transaction_hash;
-        ensure!(
-            receipt.status(),
-            "transaction {hash} reverted because the state changed after its simulation; try again"
-        );
-        return Ok(receipt);
-    }
-    bail!("other transactions from this key took the nonce {MAX_NONCE_ATTEMPTS} times; try again")
+}
+
+/// Formats wei as ether, rounded up to six decimals.
+pub fn ether(wei: U256) -> String {
+    format_units(wei.div_ceil(U256::from(10u64.pow(12))), 6)
 }
 
 /// Decodes the revert reason of a failed call.
@@ -92,7 +146,7 @@ fn rejection(error: &(dyn Error + 'static)) -> Option<String> {
         Some(error) => error.as_revert_data(),
         None => error.downcast_ref::<TransportError>()?.as_error_resp()?.as_revert_data(),
     };
-    Some(format!("the contract rejects the call: {}", Reverted::decode(data?)))
+    Some(format!("{REJECTS}: {}", Reverted::decode(data?)))
 }
 
 #[cfg(test)]

@@ -221,7 +221,7 @@ impl Owner {
 
     /// Passes a call of the consensus contract to the sender.
     async fn send(&self, call: &impl SolCall) -> Result<Option<TransactionReceipt>> {
-        let Deployment { url, consensus } = &self.deployment;
+        let Deployment { url, consensus, .. } = &self.deployment;
         self.sender.send(url, Call::new(*consensus.address(), call)).await
     }
 

@@ -15,7 +15,8 @@ use super::{genesis::missing_note, init::KEY_FILE, plan::Prepared, verify};
 use crate::{
     deployer::{Deployer, require_balance},
     genesis::GENESIS_FILE,
-    history::JOURNAL_FILE,
+    history,
+    journal::JOURNAL_FILE,
     step::Step,
     write::write_durably,
 };
@@ -54,11 +55,17 @@ impl Prepared {
         if before < count {
             let key = self.key(read_key()?)?;
             self.begin().await?;
-            let mut deployer = Deployer { l1: &self.l1, key: &key, journal: self.journal.clone() };
+            let deployer = Deployer { l1: &self.l1, key: &key, journal: self.journal.clone() };
             let announce =
                 |nonce: u64, step: &Step| note(&format!("[{}/{count}] {}", nonce + 1, step.title));
-            let remaining = &self.launch.steps[before..];
-            self.done.extend(deployer.send(before as u64, remaining, announce).await?);
+            self.done = deployer.send((0, &self.launch.steps), before, announce).await?;
+        } else if !self.file.with_file_name(NetworkFile::NAME).exists() {
+            let (deployer, steps) = (self.launch.spec.deployer, (0, &self.launch.steps[..]));
+            self.done = history::read_confirmed(&self.l1, &self.journal, deployer, steps).await?;
+            ensure!(
+                self.done.len() == count && self.done.iter().all(|it| it.fault.is_none()),
+                "a reorg has changed the last transactions; run this command again"
+            );
         }
         let network = self.finish().await?;
         Ok(Applied {
@@ -110,7 +117,7 @@ impl Prepared {
 
     /// Writes `network.json` once the deployment passes the checks of `verify`. An existing file
     /// stays, because the team may have scheduled forks or fees in it.
-    async fn finish(&mut self) -> Result<NetworkFile> {
+    async fn finish(&self) -> Result<NetworkFile> {
         let Self { file, l1, launch, journal, done, .. } = self;
         let (path, network) =
             (file.with_file_name(NetworkFile::NAME), launch.network_file(done[0].block)?);
@@ -133,8 +140,7 @@ impl Prepared {
             "the contracts differ from the file:\n  {}",
             differences.join("\n  ")
         );
-        journal.signed = done.iter().map(|included| included.signed).collect();
-        journal.save()?;
+        journal.replace(done.iter().map(|included| included.signed).collect())?;
         write_durably(&file.with_file_name(GENESIS_FILE), &launch.genesis.text)?;
         network.write(&path)?;
         Ok(network)

@@ -109,7 +109,7 @@ pub async fn old_root(url: &Url, block: Option<u64>) -> Result<B256> {
         number: U64,
         state_root: B256,
     }
-    let client = ande_client::provider::client(url)?;
+    let client = ande_client::provider::client(url, ande_l1::ANY_CHAIN)?;
     let tag = block.map_or(BlockNumberOrTag::Latest, BlockNumberOrTag::Number);
     let found: Option<Block> = client.request("eth_getBlockByNumber", (tag, false)).await?;
     let Block { number, state_root } = found.wrap_err("the old chain does not have that block")?;

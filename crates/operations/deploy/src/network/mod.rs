@@ -43,4 +43,4 @@ pub use self::{
     plan::{Plan, Planned, Prepared, Status},
     verify::{Findings, Verification, verify},
 };
-pub use crate::{deployer::ether, history::JOURNAL_FILE};
+pub use crate::journal::JOURNAL_FILE;

@@ -2,13 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use alloy::{
-    eips::eip1559::Eip1559Estimation,
-    primitives::{Address, B256, U256},
-    providers::Provider as _,
-};
+use alloy::primitives::{Address, B256, U256};
 use ande_client::text::note;
-use ande_l1::spare_gas;
+use ande_l1::{FeePolicy, Fees, MAX_TRANSACTION_FEE, spare_gas};
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 use url::Url;
@@ -18,7 +14,8 @@ use super::{
 };
 use crate::{
     genesis::GENESIS_FILE,
-    history::{self, Included, Journal},
+    history::{self, Included},
+    journal::Journal,
     l1::L1,
 };
 
@@ -59,7 +56,7 @@ impl Prepared {
             predeploys::read(&l1.provider, spec.chain_id).await?.accounts
         };
         let launch = Launch::new(spec, &predeploys, l1.is_amsterdam)?;
-        let done = history::read(&l1, &journal, launch.spec.deployer, &launch.steps).await?;
+        let done = history::read(&l1, &journal, launch.spec.deployer, (0, &launch.steps)).await?;
         done.iter().try_for_each(require_success)?;
         for step in &launch.steps[done.len()..] {
             let gas = step.gas;
@@ -92,10 +89,17 @@ impl Prepared {
             transactions.push(Planned { nonce: index, title, contract, gas, status });
         }
         let gas: u64 = transactions[done.len()..].iter().map(|it| it.gas).sum();
-        let Eip1559Estimation { max_fee_per_gas, max_priority_fee_per_gas } =
-            l1.provider.estimate_eip1559_fees().await?;
+        let fees = Fees::suggested(&l1.client, &FeePolicy::OF_COMMANDS, 0, false).await?;
         let base_fee = l1.client.latest_block().await?.base_fee.unwrap_or(0);
-        let gas_price = U256::from(base_fee) + U256::from(max_priority_fee_per_gas);
+        let gas_price = U256::from(base_fee) + U256::from(fees.tip);
+        let largest = transactions[done.len()..].iter().map(|it| it.gas).max();
+        let largest = largest.map_or(0, |gas| gas + spare_gas(l1.is_amsterdam));
+        if gas_price * U256::from(largest) > U256::from(MAX_TRANSACTION_FEE) {
+            note(
+                "at this gas price a transaction may cost more than 1 ether, which a default geth \
+                 or reth rejects; wait for cheaper gas, or use a node with a higher --rpc.txfeecap",
+            );
+        }
         let reserved = if gas == 0 { 0 } else { gas + spare_gas(l1.is_amsterdam) };
         Ok(Plan {
             name: launch.spec.name.clone(),
@@ -110,7 +114,7 @@ impl Prepared {
             cost: gas_price * U256::from(gas),
             deployer: launch.spec.deployer,
             balance: l1.client.balance(launch.spec.deployer).await?,
-            required_balance: U256::from(max_fee_per_gas) * U256::from(reserved),
+            required_balance: U256::from(fees.cap) * U256::from(reserved),
             trust: trust::statements(launch),
             warnings: self.warnings.clone(),
         })

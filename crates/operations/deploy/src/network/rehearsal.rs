@@ -8,6 +8,7 @@ use alloy::{
     sol_types::SolCall,
 };
 use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE, Reverted};
+use ande_l1::max_transaction_gas;
 use eyre::{Result, bail, ensure};
 use revm::{
     Context, DatabaseCommit as _, ExecuteEvm as _, MainBuilder as _, MainContext as _,
@@ -22,7 +23,7 @@ use revm::{
 };
 
 use super::spec::{Spec, Token};
-use crate::{l1::max_transaction_gas, step::Step};
+use crate::step::Step;
 
 /// An L1 that has only the deterministic deployer and the network's contracts.
 pub(super) struct Rehearsal {

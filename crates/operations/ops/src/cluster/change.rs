@@ -10,11 +10,11 @@ use alloy::{
     providers::Provider as _,
 };
 use ande_client::{
-    deployment::signer,
-    send::{Call, send},
+    send::{Call, rollup_manager, send_by},
     voting_key,
 };
 use ande_config::{ClusterConfig, ClusterMember, Mode, NodeConfig};
+use ande_l1::TxKey;
 use ande_membership::{CLUSTER_ADDRESS, ClusterChange};
 use ande_primitives::Height;
 use ande_signing::keys::read_validator_key;
@@ -23,7 +23,7 @@ use serde::Serialize;
 use url::Url;
 
 use super::{
-    members::{local_provider, newcomer, position, voters, with_present_pace},
+    members::{local_provider, member_client, newcomer, position, rpc, voters, with_present_pace},
     readiness::require_fit,
 };
 use crate::{config::load_with_members, fitness::Role};
@@ -190,15 +190,16 @@ impl Change {
         };
         let (genesis, key) = (ande_config::genesis_hash(config)?, voting_key::open(config)?);
         let input = change.signed(genesis, &config.domain(), &*key).await?;
-        let provider = local_provider(config)?.erased();
+        let chain = member_client(&rpc(config)?, config.domain().l2_chain_id())?;
         ensure!(
-            !provider.get_balance(payer.address()).await?.is_zero(),
+            !chain.balance(payer.address()).await?.is_zero(),
             "{} has no ether on this chain to pay for the transaction: send it some, or name another \
              key with --pay-with",
             payer.address()
         );
-        let (call, payer) = (Call::raw(CLUSTER_ADDRESS, input), signer(&payer));
-        let receipt = tokio::time::timeout(self.timeout, send(&provider, &call, &payer)).await;
+        let (call, payer) = (Call::raw(CLUSTER_ADDRESS, input), TxKey::Local(payer));
+        let manager = rollup_manager(chain, payer);
+        let receipt = tokio::time::timeout(self.timeout, send_by(&manager, &call)).await;
         let receipt =
             receipt.wrap_err("timed out waiting for a block that includes the change")??;
         Ok(receipt.transaction_hash)

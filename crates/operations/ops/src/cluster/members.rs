@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use alloy::providers::RootProvider;
-use ande_client::provider::local_url;
+use ande_client::{provider::local_url, text::note};
 use ande_config::{ClusterMember, Mode, NodeConfig};
+use ande_l1::{ANY_CHAIN, L1Client};
 use eyre::{ContextCompat as _, Result, bail, ensure};
 use url::Url;
 
@@ -82,7 +83,12 @@ pub async fn with_present_pace(mut config: NodeConfig) -> Result<NodeConfig> {
 }
 
 /// Connects to a member directly, ignoring proxy variables as the members themselves do.
+pub(super) fn member_client(member: &Url, chain_id: u64) -> Result<L1Client> {
+    let http = direct_client(ande_net::http_client::RPC_ANSWER)?;
+    Ok(L1Client::for_command(http, member, chain_id, note))
+}
+
+/// Like [`member_client`], for any chain.
 pub fn provider_of(member: Url) -> Result<RootProvider> {
-    let http = crate::nodes::direct_client(ande_net::http_client::RPC_ANSWER)?;
-    Ok(RootProvider::new(ande_l1::rpc_client(http, member)))
+    Ok(member_client(&member, ANY_CHAIN)?.provider())
 }

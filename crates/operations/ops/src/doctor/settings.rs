@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use alloy::primitives::Address;
-use ande_client::{deployment::Deployment, provider::provider};
+use ande_client::{deployment::Deployment, provider::client};
 use ande_config::NodeConfig;
-use ande_contracts::AndeConsensus;
 use eyre::Result;
 
 use super::finding::Findings;
@@ -46,8 +45,8 @@ async fn ask_validators(config: &NodeConfig, timeout: Duration) -> Result<Vec<As
         return Ok(ask_all(&direct_client(timeout)?, members).await);
     }
     for url in &config.l1.rpc_urls {
-        let consensus = AndeConsensus::new(config.l1.consensus, provider(url)?);
-        let deployment = Deployment { url: url.clone(), consensus };
+        let l1 = client(url, config.l1.chain_id)?;
+        let deployment = Deployment::new(url.clone(), l1, config.l1.consensus);
         // L1 and the validators each get the timeout.
         let asked = tokio::time::timeout(timeout * 2, ask_registered(&deployment, timeout));
         if let Ok(Ok(asked)) = asked.await {

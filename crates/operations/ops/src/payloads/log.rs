@@ -81,7 +81,8 @@ impl Log {
     pub async fn open(node: Url, key: PrivateKeySigner) -> CallResult<Self> {
         let writer = key.address();
         let wallet = EthereumWallet::from(key);
-        let client = ande_client::provider::client(&node).map_err(TransportErrorKind::custom)?;
+        let http = ande_net::http_client::for_rpc(&node).map_err(TransportErrorKind::custom)?;
+        let client = ande_l1::rpc_client(http, node);
         let provider = ProviderBuilder::new().wallet(wallet).connect_client(client).erased();
         let address = writer.create(0);
         if provider.get_code_at(address).await?.is_empty() {

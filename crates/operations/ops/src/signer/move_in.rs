@@ -7,10 +7,7 @@
 
 use std::{path::PathBuf, time::Instant};
 
-use alloy::{
-    primitives::{Address, B256},
-    providers::Provider as _,
-};
+use alloy::primitives::{Address, B256};
 use ande_client::{
     send::quoted,
     text::{note, printable},
@@ -162,7 +159,7 @@ impl MoveIn {
         let sweep_to = poster.filter(|_| self.move_ether && holdings.ether.take().is_some());
         let mut objections = holdings.objections();
         if let Some(poster) = poster.filter(|_| config.settles() && sweep_to.is_none())
-            && l1(config)?.get_balance(poster).await?.is_zero()
+            && l1(config)?.balance(poster).await?.is_zero()
         {
             objections.push((format!("the posting key {poster} has no ether"), "send it some"));
         }

@@ -76,25 +76,62 @@ impl Adapter {
     async fn commit(&self, payload: &Value) -> Result<(u16, Value)> {
         self.ask(Method::POST, "/commit", Some(&json!({ "payload": payload }))).await
     }
+}
 
-    /// Commits a payload and waits until it is certified.
-    async fn certify(&self, height: u64, first: &Value) -> Result<()> {
-        ensure!(self.commit(first).await? == (200, json!({ "success": true })));
-        let (code, answer) = self.commit(&payload(height, "b")).await?;
-        ensure!(code == 400 && answer["success"] == false, "two payloads {height}: {answer}");
-        let certified = json!({ "certified": true, "height": height });
-        wait_until("the payload is certified", LIMIT, async || {
-            let (code, answer) = self.ask(Method::POST, "/acknowledge", None).await?;
-            ensure!(code == 200, "{answer}");
-            ensure!(answer == certified || answer == json!({ "certified": false }), "{answer}");
-            Ok((answer == certified).then_some(()))
+/// The adapters of all nodes. The members pass over a leader that is slow for a tenth of a second,
+/// so the leader can change at any time, and a client must follow it.
+struct Adapters(Vec<Adapter>);
+
+impl Adapters {
+    /// Returns the index and the epoch of the adapter whose node leads.
+    async fn leader(&self) -> Result<(usize, u64)> {
+        wait_until("a node leads", LIMIT, async || {
+            for (index, adapter) in self.0.iter().enumerate() {
+                if let Ok((200, leader)) = adapter.get("/leader").await
+                    && leader["is_leader"] == true
+                {
+                    return Ok(leader["epoch"].as_u64().map(|epoch| (index, epoch)));
+                }
+            }
+            Ok(None)
         })
         .await
     }
 
-    async fn leads(&self) -> bool {
-        self.get("/leader").await.is_ok_and(|(_, leader)| leader["is_leader"] == true)
+    /// Commits a payload at the leader, and returns that adapter with its response. Only a new
+    /// epoch may make the leader reject the payload as not its own.
+    async fn commit(&self, payload: &Value) -> Result<(&Adapter, (u16, Value))> {
+        let mut rejected_in = None;
+        loop {
+            let (index, epoch) = self.leader().await?;
+            ensure!(rejected_in != Some(epoch), "the leader of epoch {epoch} rejects payloads");
+            let answer = self.0[index].commit(payload).await?;
+            if answer != not_sequencer() {
+                return Ok((&self.0[index], answer));
+            }
+            rejected_in = Some(epoch);
+        }
     }
+
+    /// Commits a payload, waits until it is certified, and returns the adapter that took it.
+    async fn certify(&self, height: u64, first: &Value) -> Result<&Adapter> {
+        let (leader, answer) = self.commit(first).await?;
+        ensure!(answer == (200, json!({ "success": true })), "payload {height}: {answer:?}");
+        let (code, answer) = leader.commit(&payload(height, "b")).await?;
+        ensure!(code == 400 && answer["success"] == false, "two payloads {height}: {answer}");
+        let certified = json!({ "certified": true, "height": height });
+        wait_until("the payload is certified", LIMIT, async || {
+            let (code, answer) = leader.ask(Method::POST, "/acknowledge", None).await?;
+            ensure!(code == 200, "{answer}");
+            ensure!(answer == certified || answer == json!({ "certified": false }), "{answer}");
+            Ok((answer == certified).then_some(leader))
+        })
+        .await
+    }
+}
+
+fn not_sequencer() -> (u16, Value) {
+    (400, json!({ "success": false, "error": "not the current sequencer" }))
 }
 
 /// An execution payload of version 1, of which there may be several for a height.
@@ -130,7 +167,7 @@ fn filled(mut payload: Value, bytes: usize) -> Value {
 }
 
 /// What cannot be taken, with the texts that clients know.
-async fn refuses(leader: &Adapter, next: u64) -> Result<()> {
+async fn refuses(adapters: &Adapters, next: u64) -> Result<()> {
     let (mut parent, mut named) = (payload(next, "a"), payload(next, "a"));
     parent["inner"]["parentHash"] = json!(format!("0x{:064x}", 99));
     parent["parent"] = Value::Null;
@@ -146,10 +183,10 @@ async fn refuses(leader: &Adapter, next: u64) -> Result<()> {
             format!("invalid height: expected {next}, got {}", next + 1),
         ),
     ] {
-        let answer = leader.commit(&payload).await?;
+        let (_, answer) = adapters.commit(&payload).await?;
         ensure!(answer == (400, json!({ "success": false, "error": error })), "{answer:?}");
     }
-    let (code, answer) = leader.commit(&json!({ "inner": {} })).await?;
+    let (_, (code, answer)) = adapters.commit(&json!({ "inner": {} })).await?;
     ensure!(code == StatusCode::UNPROCESSABLE_ENTITY.as_u16(), "{code}: {answer}");
     Ok(())
 }
@@ -204,19 +241,9 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             let mut slow =
                 TcpStream::connect(adapters[0].url.trim_start_matches("http://")).await?;
             slow.write_all(b"GET /health HTTP/1.1\r\nhost:").await?;
-            let leader = async |lost: Option<usize>| {
-                wait_until("a node leads", LIMIT, async || {
-                    for (index, adapter) in adapters.iter().enumerate() {
-                        if Some(index) != lost && adapter.leads().await {
-                            return Ok(Some(index));
-                        }
-                    }
-                    Ok(None)
-                })
-                .await
-            };
-            let first = leader(None).await?;
-            let (leading, following) = (&adapters[first], &adapters[(first + 1) % 3]);
+            let adapters = Adapters(adapters);
+            let (first, _) = adapters.leader().await?;
+            let (leading, following) = (&adapters.0[first], &adapters.0[(first + 1) % 3]);
 
             let (_, before) = leading.get("/leader").await?;
             ensure!(before["next_height"] == 0, "{before}");
@@ -225,14 +252,15 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             let none = (404, json!({ "error": "payload at height 0 not found" }));
             ensure!(following.get("/payload/0").await? == none);
             for height in 0..=2 {
-                leading.certify(height, &payload(height, "a")).await?;
+                adapters.certify(height, &payload(height, "a")).await?;
             }
             // A block of 100 kB, which takes two transactions.
             let large = filled(payload(3, "a"), 200_000);
-            leading.certify(3, &large).await?;
-            refuses(leading, 4).await?;
-            let refused = json!({ "success": false, "error": "not the current sequencer" });
-            ensure!(following.commit(&payload(4, "a")).await? == (400, refused));
+            adapters.certify(3, &large).await?;
+            refuses(&adapters, 4).await?;
+            let (first, epoch) = adapters.leader().await?;
+            let answer = adapters.0[(first + 1) % 3].commit(&payload(9, "a")).await?;
+            ensure!(answer == not_sequencer() || adapters.leader().await?.1 > epoch, "{answer:?}");
 
             let token = cluster.dir().join("token");
             write_secret(&token, "secret\n")?;
@@ -242,18 +270,18 @@ async fn payloads_of_an_external_sequencer_outlive_the_leader() -> Result<()> {
             let end = guarded.process.stop(LIMIT).await?;
             ensure!(end.success(), "SIGTERM gave {end}");
 
+            let (first, epoch) = adapters.leader().await?;
             cluster.kill(first).await?;
-            let second = leader(Some(first)).await?;
-            let leading = &adapters[second];
+            let leading = &adapters.0[adapters.leader().await?.0];
             ensure!(leading.get("/latest").await? == (200, large));
             ensure!(leading.get("/payload/1").await? == (200, payload(1, "a")));
             let (_, after) = leading.get("/leader").await?;
             ensure!(after["next_height"] == 4, "{after}");
-            ensure!(after["epoch"].as_u64() > before["epoch"].as_u64(), "{before} {after}");
-            leading.certify(4, &filled(payload(4, "a"), PART_BYTES)).await?;
+            ensure!(after["epoch"].as_u64() > Some(epoch), "{epoch} {after}");
+            adapters.certify(4, &filled(payload(4, "a"), PART_BYTES)).await?;
             // A block of 1 MB, which is close to the limit of a request.
             let largest = filled(payload(5, "a"), 2_000_000);
-            leading.certify(5, &largest).await?;
+            let leading = adapters.certify(5, &largest).await?;
             ensure!(leading.get("/latest").await? == (200, largest));
             let cut_off =
                 tokio::time::timeout(LIMIT, slow.read_to_end(&mut Vec::new())).await.is_ok();

@@ -2,11 +2,12 @@
 
 use std::fmt::Write as _;
 
+use ande_client::send::ether;
 use ande_client::{
     amount::{format_tokens, format_units},
     text::table,
 };
-use ande_deploy::network::{Plan, Prepared, Status, ether, missing_note};
+use ande_deploy::network::{Plan, Prepared, Status, missing_note};
 use eyre::Result;
 
 use super::Target;

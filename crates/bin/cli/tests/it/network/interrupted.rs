@@ -96,7 +96,8 @@ async fn apply_continues_after_every_interruption_with_the_same_result() {
     for nonce in 0..STEPS {
         // The first run is killed between signing and sending, and its transaction then becomes
         // pending. The second run signs a replacement, and dies before it sees any receipt.
-        submit(&gate.signed(&team, nonce).await).await;
+        let first = gate.signed(&team, nonce).await;
+        submit(&first).await;
         let mut apply = gate.apply(&team);
         let (replacement, release) = gate.next(nonce).await;
         match nonce % 3 {
@@ -105,6 +106,7 @@ async fn apply_continues_after_every_interruption_with_the_same_result() {
             // The replacement is included.
             1 => {
                 apply.kill().await.unwrap();
+                l1.rpc("anvil_dropTransaction", json!([decode(&first).tx_hash()])).await;
                 submit(&replacement).await;
             }
             // The first transaction is included just before its replacement arrives. This run

@@ -1,5 +1,6 @@
 //! `ande network` against anvil.
 
+mod endpoints;
 mod imported;
 mod interrupted;
 mod public_l1;

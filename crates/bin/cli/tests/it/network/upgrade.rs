@@ -62,9 +62,11 @@ impl L1 {
 
 impl Team {
     fn upgrade(&self, l1: &L1, flags: &[&str]) -> Value {
-        self.json(
-            &[&["upgrade", "--network", "network.json", "--l1-rpc", &l1.url()], flags].concat(),
-        )
+        let words = [&["upgrade", "--network", "network.json", "--json"], flags].concat();
+        let command = |url: &str| self.command(&[&words[..], &["--l1-rpc", url]].concat());
+        let output = crate::unreliable::run(&l1.anvil.url(), &words, command);
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        serde_json::from_slice(&output.stdout).unwrap()
     }
 
     /// The Safe schedules the upgrade in the timelock, which then makes the proposal. Returns what

@@ -13,7 +13,7 @@ use ande_contracts::{
     AndeExit,
 };
 use ande_execution::GATE;
-use ande_l1::LogSpan;
+use ande_l1::{LogSpan, decoder_limits};
 use eyre::{Result, ensure};
 use tokio::sync::OnceCell;
 
@@ -132,7 +132,9 @@ fn restricted_payee(sender: Address, recipient: Address, payer: Payer) -> Option
 fn messages(logs: &[Log]) -> impl Iterator<Item = Message> {
     let mut payloads: BTreeMap<U256, Bytes> = logs
         .iter()
-        .filter_map(|log| MessageSent::decode_log(&log.inner).ok())
+        .filter_map(|log| {
+            MessageSent::decode_log_with_config(&log.inner, decoder_limits(&log.data().data)).ok()
+        })
         .map(|event| (event.data.sendId.into(), event.data.payload))
         .collect();
     logs.iter().filter_map(|log| Sent::decode_log(&log.inner).ok()).map(move |event| {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use alloy::{primitives::Address, providers::DynProvider};
+use ande_client::provider::call_bounded;
 use ande_client::{
     amount::{format_tokens, format_units},
     owner::date,
@@ -92,7 +93,7 @@ async fn note_committee(
     planned: &Bridge,
     notes: &mut Vec<String>,
 ) -> Result<()> {
-    let found = AndeAttesters::new(attesters, &l1.provider).committee().call().await?;
+    let found = call_bounded(AndeAttesters::new(attesters, &l1.provider).committee()).await?;
     let first = &planned.committee;
     if found.keys != first.keys || found.threshold != first.threshold {
         let (threshold, keys) = (found.threshold, &found.keys);

@@ -24,10 +24,7 @@ use super::{
     launch::Launch,
     validate,
 };
-use crate::{
-    history::{self, Journal},
-    l1::L1,
-};
+use crate::{history, journal::Journal, l1::L1};
 
 /// What a verification compared, and what it found.
 #[derive(Debug)]
@@ -65,7 +62,7 @@ pub async fn verify(
     }
 
     note("checking the deployment transactions");
-    let sent = history::read(&l1, &journal, launch.spec.deployer, &launch.steps).await?;
+    let sent = history::read(&l1, &journal, launch.spec.deployer, (0, &launch.steps)).await?;
     let first_block = sent.first().map_or(published.l1_deployment_block, |it| it.block);
     let mut differences = compare_network_file(&launch.network_file(first_block)?, &published)?;
     differences.extend(sent.iter().filter_map(|it| it.fault.clone()));

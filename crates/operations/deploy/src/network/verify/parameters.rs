@@ -2,6 +2,7 @@
 //! its changes are notes.
 
 use alloy::primitives::B256;
+use ande_client::provider::call_bounded;
 use ande_client::{owner::date, text::plain};
 use ande_contracts::{
     AndeConsensus::{ConsensusConfig, ParamUpdated, ParamsEffective, PermissionedDisabled},
@@ -83,7 +84,7 @@ pub(super) async fn note_scheduled(
     for locked in events.all::<LockedIn>() {
         note(locked.number, &locked.name, format!("from {}", date(locked.time)));
     }
-    let state = AndeForks::new(launch.at.forks, &l1.provider).state().call().await?;
+    let state = call_bounded(AndeForks::new(launch.at.forks, &l1.provider).state()).await?;
     if !state.announced.name.is_empty() {
         note(state.number, &state.announced.name, "for when a quorum is ready".to_owned());
     }

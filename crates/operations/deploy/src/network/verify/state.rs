@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use alloy::primitives::{B256, U256, keccak256};
 use ande_client::owner::date;
+use ande_client::provider::call_bounded;
 use ande_contracts::{
     AndeAdmin,
     AndeConsensus::{
@@ -32,7 +33,7 @@ pub(super) async fn compare(
     bridge::compare_state(l1, launch, &events, findings).await?;
     parameters::note_scheduled(l1, launch, &events, &mut findings.notes).await?;
     let admin = AndeAdmin::new(launch.at.core.admin, &l1.provider);
-    let proposal = admin.openProposal().call().await?.proposal;
+    let proposal = call_bounded(admin.openProposal()).await?.proposal;
     if proposal.id != 0 {
         let (id, since) = (proposal.id, date(proposal.proposedAt));
         let note = format!("proposal {id} has been open since {since}; see `ande proposal show`");

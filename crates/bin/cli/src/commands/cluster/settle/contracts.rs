@@ -140,14 +140,11 @@ impl Settle {
                 voting_key::local(config, remedy)?
             }
         };
-        let l1 = ande_client::provider::provider(&self.l1_rpc)?;
-        let consensus = AndeConsensus::new(contracts.consensus, l1);
-        let stake = U256::from(consensus.config().call().await?.minStake);
-        let owner = Owner {
-            deployment: Deployment { url: self.l1_rpc.clone(), consensus },
-            sender: Sender::with_key(signer(&key)),
-            address: key.address(),
-        };
+        let l1 = ande_client::provider::connect(&self.l1_rpc).await?;
+        let deployment = Deployment::new(self.l1_rpc.clone(), l1, contracts.consensus);
+        let stake = U256::from(deployment.consensus.config().call().await?.minStake);
+        let owner =
+            Owner { deployment, sender: Sender::with_key(signer(&key)), address: key.address() };
         let endpoint = member.endpoint.as_str().trim_end_matches('/').to_owned();
         let voting = voting_key::open(config)?;
         owner.send_registration(member.node_id.0, endpoint, stake, Some(&*voting)).await

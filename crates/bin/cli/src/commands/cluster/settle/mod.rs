@@ -22,7 +22,7 @@ use ande_client::{
 use ande_config::{ClusterConfig, ExecutorConfig, Genesis, NodeConfig, Overrides};
 use ande_contracts::AndeConsensus;
 use ande_deploy::{Contracts, Profile, nodes::start_check::check_node_starts};
-use ande_l1::{L1Client, Timing, check_timing};
+use ande_l1::{Timing, check_timing};
 use ande_ops::{
     cluster::{local_provider, require_fit, rpc, voters, with_present_pace},
     fitness::Role,
@@ -257,8 +257,8 @@ impl Settle {
     /// Rejects a wrong L1, a wrong owner key, and epochs that are too short for L1. The contracts fix the epoch length
     /// permanently, and with short epochs nodes stall in every epoch or do not start.
     async fn check_l1(&self, config: &NodeConfig) -> Result<()> {
-        let chain_id = ande_client::provider::provider(&self.l1_rpc)?.get_chain_id().await;
-        let chain_id = chain_id.wrap_err("the L1 endpoint does not respond")?;
+        let client = ande_client::provider::connect(&self.l1_rpc).await?;
+        let chain_id = client.chain_id();
         ensure!(
             chain_id != config.chain.l2_chain_id,
             "--l1-rpc serves chain {chain_id}, which is the chain ID of the rollup itself"
@@ -271,8 +271,6 @@ impl Settle {
         if self.allow_short_epochs {
             return Ok(());
         }
-        let client =
-            L1Client::new(std::slice::from_ref(&self.l1_rpc), chain_id, config.l1.timeout)?;
         let timing = Timing::at_best(
             config.chain.block_time,
             config.batcher.interval,

@@ -1,0 +1,127 @@
+//! Keeps a command from reading a state that is older than a receipt which it has seen.
+//!
+//! A provider spreads requests over many nodes, and some of them lag. Such a node answers for
+//! `latest` from an old block without saying so, but rejects a block number that it lacks. So after
+//! a receipt, reads name their block by number, and are repeated until a node has it.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use alloy::primitives::U64;
+use serde_json::{Value, json};
+use tokio::time::Instant;
+use url::Url;
+
+use crate::{Answer, L1Client, L1Error, Params};
+
+/// No node of a provider is expected to lag by more than this many blocks.
+const MAX_LAG_BLOCKS: u64 = 16;
+/// Maximum time for which a read waits for a node that has its block.
+const MAX_WAIT: Duration = Duration::from_secs(60);
+const MIN_RETRY_DELAY: Duration = Duration::from_millis(100);
+const MAX_RETRY_DELAY: Duration = Duration::from_secs(2);
+/// The methods that read state at a block.
+const STATE_READS: [&str; 7] = [
+    "eth_call",
+    "eth_estimateGas",
+    "eth_getBalance",
+    "eth_getCode",
+    "eth_getStorageAt",
+    "eth_getTransactionCount",
+    "eth_simulateV1",
+];
+
+/// The highest block of a recent receipt from each endpoint. A command makes several clients for
+/// one endpoint, and each must see the effects of transactions that another has sent.
+fn receipt_blocks() -> MutexGuard<'static, BTreeMap<Url, u64>> {
+    static BLOCKS: Mutex<BTreeMap<Url, u64>> = Mutex::new(BTreeMap::new());
+    BLOCKS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl L1Client {
+    /// Makes a command's later reads see the state of this block, or a newer one.
+    pub(crate) fn saw_receipt_in(&self, block: u64) {
+        if let Some(command) = &self.shared().command {
+            let mut blocks = receipt_blocks();
+            let highest = blocks.entry(command.url.clone()).or_default();
+            *highest = block.max(*highest);
+        }
+    }
+
+    /// Returns the highest block of a receipt that a lagging node may still lack.
+    pub(crate) fn receipt_block(&self) -> Option<u64> {
+        receipt_blocks().get(&self.shared().command.as_ref()?.url).copied()
+    }
+
+    /// Replaces `latest` in the parameters of a state read with the number of a block that has all
+    /// receipts seen. Returns `None` if the request needs no change.
+    pub(crate) async fn pinned(
+        &self,
+        method: &str,
+        params: &impl Params,
+    ) -> Result<Option<Value>, L1Error> {
+        let receipt_block = self.receipt_block().filter(|_| STATE_READS.contains(&method));
+        let Some(receipt_block) = receipt_block else { return Ok(None) };
+        let mut params = json!(params);
+        let mut list = params.as_array_mut().into_iter().flatten();
+        let Some(tag) = list.find(|param| **param == "latest") else { return Ok(None) };
+        let head = self.send::<_, U64>("eth_blockNumber", &()).await?.saturating_to::<u64>();
+        if head > receipt_block.saturating_add(MAX_LAG_BLOCKS) {
+            let is_own =
+                |url: &Url| self.shared().command.as_ref().is_some_and(|it| it.url == *url);
+            receipt_blocks().retain(|url, block| !is_own(url) || *block > receipt_block);
+        }
+        *tag = json!(U64::from(head.max(receipt_block)));
+        Ok(Some(params))
+    }
+
+    /// Sends a request for a block that exists, and repeats it while the node lacks that block.
+    pub(crate) async fn send_until_known<R: Answer>(
+        &self,
+        method: &'static str,
+        params: &Value,
+    ) -> Result<R, L1Error> {
+        let started = Instant::now();
+        loop {
+            match self.send(method, params).await {
+                Err(error) if lacks_block(&error) && started.elapsed() < MAX_WAIT => {}
+                response => return response,
+            }
+            if started.elapsed() >= MAX_RETRY_DELAY {
+                self.report("waiting for the endpoint, which lags behind its own receipts");
+            }
+            tokio::time::sleep(started.elapsed().clamp(MIN_RETRY_DELAY, MAX_RETRY_DELAY)).await;
+        }
+    }
+}
+
+/// Whether an error says that the node does not have the requested block yet.
+fn lacks_block(error: &L1Error) -> bool {
+    let L1Error::Rpc { message, .. } = error else { return false };
+    let text = message.to_ascii_lowercase();
+    let has = |words: &[&str]| words.iter().any(|word| text.contains(word));
+    has(&["block", "header"]) && has(&["not found", "not be found", "unknown", "outofrange"])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_missing_block_is_waited_for() {
+        for (message, expected) in [
+            ("header not found", true),
+            ("block not found: 0x12", true),
+            ("Unknown block", true),
+            ("BlockOutOfRangeError: block height is 4 but requested was 5", true),
+            ("exceeds block gas limit", false),
+            ("method not found", false),
+        ] {
+            let error = L1Error::Rpc { method: "", code: -32_000, message: message.to_owned() };
+            assert_eq!(lacks_block(&error), expected, "{message}");
+        }
+    }
+}
