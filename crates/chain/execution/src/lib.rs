@@ -44,6 +44,7 @@
 //! * Errors of calls and gas estimates use geth's texts, because client libraries match on them.
 //! * The public interface uses alloy's types. No revm type leaves this crate.
 
+mod cancellation;
 mod engine_api;
 mod error;
 mod evm;
@@ -53,6 +54,7 @@ mod none;
 mod payload;
 pub mod state;
 
+pub use cancellation::{CancelOnDrop, Cancellation};
 pub use engine_api::{
     BlockBuilder, ClientBlock, ClientHealth, ClientStatus, ClientTimeouts, ExecutionClient,
     ExecutionClientConfig, ExecutionClientError, ExecutionClientExecutor, ExecutionClientVerdict,
@@ -63,8 +65,8 @@ pub use error::{ExecutionError, PayloadError};
 pub use evm::fuzzing;
 pub use evm::{
     BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
-    Call, CallError, CallRequest, CancelOnDrop, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis,
-    EvmReader, ExecutedReceipt, GATE, GenesisEntries, GenesisError, ImportError, ImportedState,
+    Call, CallError, CallRequest, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
+    ExecutedReceipt, GATE, GenesisEntries, GenesisError, ImportError, ImportedState,
     IndexedReceipts, MAX_GENESIS_BYTES, NextFees, NoSenders, Position, PrecompileOverrides,
     ReadError, ReceiptView, Resolution, SenderSource, SimulatedBlock, SimulationError,
     SimulationRequest, StateOverrides, StoredReceipts, Trace, TraceTypes, TracedTransaction,

@@ -6,7 +6,7 @@ use alloy_primitives::U256;
 use revm::context_interface::result::ExecutionResult;
 use revm_inspectors::access_list::AccessListInspector;
 
-use super::{CallError, CallRequest, EvmReader, call::Message, geth_errors};
+use super::{CallError, CallRequest, EvmReader, ReadError, call::Message, geth_errors};
 
 /// Most runs. A list that still grows then belongs to code that looks at its own gas.
 const MAX_ROUNDS: usize = 16;
@@ -22,7 +22,7 @@ impl EvmReader {
         message.limit_to_allowance()?;
         let mut list = message.tx.access_list.clone();
         for _ in 0..MAX_ROUNDS {
-            self.cancellation.check()?;
+            self.cancellation.check(ReadError::Cancelled)?;
             let mut tx = message.tx.clone();
             tx.access_list = list.clone();
             // A list makes a legacy message one with a list.

@@ -18,14 +18,13 @@ use revm::{
 use super::{
     BlockOverrides, CallError, CallRequest, EvmReader, ReadError,
     block::next_header,
-    cancellation::Cancellation,
     chain::{Chain, Tip},
     database::DatabaseError,
     geth_errors,
     overlay::{Overlay, prepare_block},
     precompiles::PrecompileOverrides,
 };
-use crate::Attributes;
+use crate::{Attributes, Cancellation};
 
 /// A message that is ready to run.
 pub(crate) struct Message {

@@ -104,7 +104,7 @@ impl Message {
     }
 
     fn attempt(&mut self, gas_limit: u64) -> Result<Trial, CallError> {
-        self.cancellation.check()?;
+        self.cancellation.check(ReadError::Cancelled)?;
         let tx = TxEnv { gas_limit, ..self.tx.clone() };
         match self.try_run(tx.clone()) {
             Ok(ExecutionResult::Success { gas, .. }) => {

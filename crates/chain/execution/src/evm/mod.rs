@@ -12,7 +12,6 @@ mod block_state;
 mod bridge_deposits;
 mod build_timer;
 mod call;
-mod cancellation;
 mod chain;
 mod chain_config;
 mod database;
@@ -48,7 +47,6 @@ mod trace;
 mod witness;
 
 pub use bridge_deposits::{BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS, GATE};
-pub use cancellation::CancelOnDrop;
 pub use chain::EvmConfig;
 pub use embedded::EmbeddedExecutor;
 pub use error::{CallError, ReadError, SimulationError};

@@ -8,11 +8,13 @@ use alloy_rpc_types_eth::{EIP1186AccountProofResponse, EIP1186StorageProof};
 
 use super::{
     BlockReceipts, ReadError,
-    cancellation::Cancellation,
     chain::{Chain, read_error},
     spec::next_base_fee,
 };
-use crate::state::{Account, BlockMeta, Retention, StateExport, StateRead as _};
+use crate::{
+    CancelOnDrop, Cancellation,
+    state::{Account, BlockMeta, Retention, StateExport, StateRead as _},
+};
 
 /// Answers questions about the state, the receipts, and what code would do.
 ///
@@ -25,7 +27,15 @@ pub struct EvmReader {
 
 impl EvmReader {
     pub(crate) fn new(chain: Arc<Chain>) -> Self {
-        Self { chain, cancellation: Cancellation::default() }
+        Self { chain, cancellation: Cancellation::NEVER }
+    }
+
+    /// Returns a reader whose calls, estimates, simulations, traces and proofs fail with
+    /// [`ReadError::Cancelled`] once the guard is dropped.
+    #[must_use]
+    pub fn cancellable(&self) -> (Self, CancelOnDrop) {
+        let guard = CancelOnDrop::default();
+        (Self { chain: self.chain.clone(), cancellation: guard.cancellation() }, guard)
     }
 
     /// Chain id of the L2.
@@ -120,8 +130,7 @@ impl EvmReader {
         slots: &[B256],
     ) -> Result<EIP1186AccountProofResponse, ReadError> {
         self.chain.check_known(at)?;
-        let is_cancelled = || self.cancellation.check().is_err();
-        let proof = self.chain.store.proof_unless(&is_cancelled, at, address, slots);
+        let proof = self.chain.store.proof(at, address, slots, &self.cancellation);
         let proof = proof.map_err(|error| read_error(at, error))?;
         let account = proof.account.unwrap_or_default();
         Ok(EIP1186AccountProofResponse {

@@ -26,7 +26,6 @@ use super::{
     SimulationRequest,
     block::next_header,
     call::{offer_max_fee, waive_blob_fee},
-    cancellation::Cancellation,
     ether_transfer_logs::LogsWithTransfers,
     geth_errors,
     overlay::{Overlay, commit, prepare_block},
@@ -35,7 +34,7 @@ use super::{
     spec::Spec,
     system_contracts,
 };
-use crate::Attributes;
+use crate::{Attributes, Cancellation};
 
 /// Most messages of one simulation, as in geth.
 const MAX_CALLS: usize = 10_000;
@@ -267,7 +266,7 @@ impl Simulation {
 
         let mut progress = Progress::default();
         for call in block.calls {
-            self.cancellation.check()?;
+            self.cancellation.check(ReadError::Cancelled)?;
             self.message(&env, header.gas_limit, call.0, &mut progress)?;
         }
         for withdrawal in &withdrawals {

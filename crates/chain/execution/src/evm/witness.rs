@@ -51,7 +51,7 @@ impl EvmReader {
         let mut executor = block_executor(&mut state, spec, header, transactions.len());
         executor.apply_pre_execution_changes().map_err(|error| failed(&error))?;
         for raw in transactions.iter() {
-            self.cancellation.check()?;
+            self.cancellation.check(ReadError::Cancelled)?;
             let tx = recover(raw).map_err(|reason| not_repeatable(&keccak256(raw), &reason))?;
             executor.execute_transaction(&tx).map_err(|it| not_repeatable(&keccak256(raw), &it))?;
         }
@@ -59,8 +59,7 @@ impl EvmReader {
         let changes = state.changes();
 
         let Reads { keys, codes, oldest_header } = recorder.reads.take();
-        let is_cancelled = || self.cancellation.check().is_err();
-        let nodes = self.chain.store.witness(&is_cancelled, parent, &keys, &changes);
+        let nodes = self.chain.store.witness(&self.cancellation, parent, &keys, &changes);
         let header = |number| Ok(alloy_rlp::encode(&*self.chain.header(number)?).into());
         Ok(Witness {
             state: nodes.map_err(|error| read_error(parent, error))?,

@@ -22,17 +22,11 @@ use super::{
     trie::Trie,
     world::World,
 };
+use crate::Cancellation;
 
 /// Number of changes after which the complete subtries are replaced by their hashes.
 const CHANGES_IN_MEMORY: usize = 1_024;
 const LAST_KEY: B256 = B256::repeat_byte(0xff);
-
-/// Returns whether the caller no longer needs the result. A rollback can take many seconds.
-pub(super) type IsCancelled<'a> = &'a dyn Fn() -> bool;
-
-pub(super) fn check(is_cancelled: IsCancelled<'_>) -> Result<(), StateError> {
-    if is_cancelled() { Err(StateError::Cancelled) } else { Ok(()) }
-}
 
 /// Accounts with some of their slots, by the hashes that are their keys in the trie.
 #[derive(Clone, Debug, Default)]
@@ -58,11 +52,11 @@ impl AccessedKeys {
         to: u64,
         from: u64,
         limit: usize,
-        is_cancelled: IsCancelled<'_>,
+        cancellation: &Cancellation,
     ) -> Result<Self, StateError> {
         let (mut changed, mut slots) = (Self::default(), 0);
         for block in (to + 1..=from).rev() {
-            check(is_cancelled)?;
+            cancellation.check(StateError::Cancelled)?;
             let key = block.to_be_bytes();
             let keys = view.read(Table::Changes, &key, ChangedKeys::get)?;
             let keys = keys.ok_or_else(|| missing(Table::Changes, &key))?;
@@ -92,7 +86,7 @@ pub(super) fn roll_back(
     number: u64,
     wanted: &AccessedKeys,
     limit: usize,
-    is_cancelled: IsCancelled<'_>,
+    cancellation: &Cancellation,
 ) -> Result<World, StateError> {
     let oldest = view.oldest()?;
     if number < oldest {
@@ -100,13 +94,13 @@ pub(super) fn roll_back(
     }
     let head = view.head()?.ok_or_else(|| missing(Table::Meta, HEAD))?.number;
     let meta = view.block(number)?.ok_or(StateError::Unknown { number, head })?;
-    let changed = AccessedKeys::changed(&view, number, head, limit, is_cancelled)?;
+    let changed = AccessedKeys::changed(&view, number, head, limit, cancellation)?;
     let mut accounts = Trie::<AccountLeaf>::stored(view.root()?);
     let stored = Stored::from(Arc::new(view));
     let (view, wanted_accounts) = (stored.view()?, wanted.0.keys().copied().collect());
     let no_slots = BTreeSet::new();
     for (done, (key, slots)) in changed.0.iter().enumerate() {
-        check(is_cancelled)?;
+        cancellation.check(StateError::Cancelled)?;
         if done % CHANGES_IN_MEMORY == 0 {
             summarize(&mut accounts, key, &wanted_accounts);
         }
@@ -121,7 +115,7 @@ pub(super) fn roll_back(
         };
         let (source, wanted_slots) = (stored.slots(key), wanted.0.get(key).unwrap_or(&no_slots));
         for (done, slot) in slots.iter().enumerate() {
-            check(is_cancelled)?;
+            cancellation.check(StateError::Cancelled)?;
             if done % CHANGES_IN_MEMORY == 0 {
                 summarize(&mut storage, slot, wanted_slots);
             }

@@ -6,6 +6,7 @@ use super::{
     Account, AccountChange, BlockChanges, BlockMeta, StateOptions, StateRead as _, StateStore,
     eviction::NODE_BYTES, state_root,
 };
+use crate::Cancellation;
 
 fn address(number: u64) -> Address {
     Address::from_word(U256::from(number).into())
@@ -63,7 +64,7 @@ fn large_blocks_shorten_the_window_of_snapshots_and_stay_provable() {
     for number in 0..=16 {
         let account = store.at(number).unwrap().account(&address(0)).unwrap();
         assert_eq!(account.unwrap().nonce, number);
-        store.proof(number, address(0), &[]).unwrap();
+        store.proof(number, address(0), &[], &Cancellation::NEVER).unwrap();
     }
 }
 

@@ -7,12 +7,12 @@ use alloy_trie::EMPTY_ROOT_HASH;
 
 use super::{
     Account, StateError,
-    historic_trie::{IsCancelled, check},
     node::Subtrie,
     subtries::{Prefix, Source},
     trie::Trie,
     world::World,
 };
+use crate::Cancellation;
 
 /// That an account, or its absence, belongs to a state root.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,7 +73,7 @@ pub(super) fn prove(
     world: &World,
     address: Address,
     slots: &[B256],
-    is_cancelled: IsCancelled<'_>,
+    cancellation: &Cancellation,
 ) -> Result<AccountProof, StateError> {
     let key = keccak256(address);
     let (leaf, proof) = world.accounts().prove(world.tables(), &key)?;
@@ -81,7 +81,7 @@ pub(super) fn prove(
     let source =
         CachedBranches { source: world.tables().slots(&key), branches: RefCell::default() };
     let prove_slot = |slot: &B256| {
-        check(is_cancelled)?;
+        cancellation.check(StateError::Cancelled)?;
         let hashed = keccak256(slot);
         let proven = storage.map(|trie| trie.prove(&source, &hashed));
         let (value, proof) = proven.transpose()?.unwrap_or_default();

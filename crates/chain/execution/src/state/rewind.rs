@@ -12,6 +12,7 @@ use super::{
     world::World,
     writer::{put_changes, remove_history},
 };
+use crate::Cancellation;
 
 /// Number of blocks that one atomic batch rolls back.
 const BLOCKS_PER_STEP: u64 = 64;
@@ -39,7 +40,7 @@ fn step(disk: &Arc<Disk>, from: u64, to: u64) -> Result<(), StateError> {
     let view = Arc::new(disk.view());
     let key = to.to_be_bytes();
     let head = view.block(to)?.ok_or_else(|| missing(Table::Blocks, &key))?;
-    let changed = AccessedKeys::changed(&view, to, from, usize::MAX, &|| false)?.0;
+    let changed = AccessedKeys::changed(&view, to, from, usize::MAX, &Cancellation::NEVER)?.0;
     let before = World::stored(view.root()?, Arc::clone(&view).into());
     let mut after = before.clone();
     let mut deltas = Vec::with_capacity(changed.len());

@@ -21,7 +21,7 @@ use super::{
     delta::AccountDelta,
     disk::{Disk, GENESIS, HEAD, OLDEST, missing},
     eviction::Eviction,
-    historic_trie::{AccessedKeys, IsCancelled, roll_back},
+    historic_trie::{AccessedKeys, roll_back},
     proof::prove,
     rewind::rewind,
     shared::{Chain, Recent, Shared},
@@ -29,6 +29,7 @@ use super::{
     world::World,
     writer::{Job, Queue, Written, put_state, write_blocks},
 };
+use crate::Cancellation;
 
 /// Maximum number of keys that may have changed since a block whose trie is rebuilt for a proof.
 /// Each costs a read of the database.
@@ -294,31 +295,21 @@ impl StateStore {
     /// Returns a proof against the state root of a block.
     ///
     /// # Errors
-    /// The block is unknown or pruned, too much has changed since, or the database cannot be read.
+    /// The block is unknown or pruned, too much has changed since, the database cannot be read, or
+    /// the caller has cancelled.
     pub fn proof(
         &self,
         number: u64,
         address: Address,
         slots: &[B256],
-    ) -> Result<AccountProof, StateError> {
-        self.proof_unless(&|| false, number, address, slots)
-    }
-
-    /// Like [`proof`](Self::proof), but fails with [`StateError::Cancelled`] soon after `is_cancelled`
-    /// returns true.
-    pub(crate) fn proof_unless(
-        &self,
-        is_cancelled: IsCancelled<'_>,
-        number: u64,
-        address: Address,
-        slots: &[B256],
+        cancellation: &Cancellation,
     ) -> Result<AccountProof, StateError> {
         let mut keys = AccessedKeys::default();
         keys.add_account(address);
         for slot in slots {
             keys.add_slot(address, *slot);
         }
-        prove(&self.provable(number, &keys, is_cancelled)?, address, slots, is_cancelled)
+        prove(&self.provable(number, &keys, cancellation)?, address, slots, cancellation)
     }
 
     /// Returns the trie nodes of the state after a block that are needed to read `keys` and to
@@ -328,12 +319,12 @@ impl StateStore {
     /// As [`proof`](Self::proof).
     pub(crate) fn witness(
         &self,
-        is_cancelled: IsCancelled<'_>,
+        cancellation: &Cancellation,
         number: u64,
         keys: &AccessedKeys,
         changes: &BlockChanges,
     ) -> Result<Vec<Bytes>, StateError> {
-        witness::nodes(&self.provable(number, keys, is_cancelled)?, keys, changes)
+        witness::nodes(&self.provable(number, keys, cancellation)?, keys, changes)
     }
 
     /// Returns a state in which at least `keys` can be proven.
@@ -341,7 +332,7 @@ impl StateStore {
         &self,
         number: u64,
         keys: &AccessedKeys,
-        is_cancelled: IsCancelled<'_>,
+        cancellation: &Cancellation,
     ) -> Result<World, StateError> {
         let shared = &self.inner.shared;
         let head = self.newest()?.meta.number;
@@ -355,7 +346,7 @@ impl StateStore {
         let is_kept = number >= shared.kept_from.load(Ordering::Relaxed)
             || head - number < self.inner.options.recent as u64;
         let limit = if is_kept { MAX_KEYS_SINCE_FINALIZED } else { MAX_ROLLED_BACK_KEYS };
-        recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit, is_cancelled), Ok)
+        recent.map_or_else(|| roll_back(shared.disk.view(), number, keys, limit, cancellation), Ok)
     }
 
     /// Returns the blocks for which the store has data.

@@ -4,9 +4,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use alloy_primitives::{Address, B256, Bytes, U256, keccak256};
 use alloy_trie::{EMPTY_ROOT_HASH, Nibbles, TrieAccount, proof::verify_proof};
-use ande_execution::state::{
-    Account, AccountChange, AccountProof, BlockChanges, BlockMeta, StateError, StateOptions,
-    StateRead as _, StateStore, state_root,
+use ande_execution::{
+    Cancellation,
+    state::{
+        Account, AccountChange, AccountProof, BlockChanges, BlockMeta, StateError, StateOptions,
+        StateRead as _, StateStore, state_root,
+    },
 };
 use ande_util::failpoint::test_support::Random;
 
@@ -85,7 +88,10 @@ fn a_store_answers_like_the_model_now_and_for_the_past() {
     let unknown = StateError::Unknown { number: 121, head: 120 }.to_string();
     assert_eq!(store.at(121).unwrap_err().to_string(), unknown);
     assert_eq!(store.at_head().unwrap().block_hash(121).unwrap_err().to_string(), unknown);
-    assert_eq!(store.proof(121, Address::ZERO, &[]).unwrap_err().to_string(), unknown);
+    assert_eq!(
+        store.proof(121, Address::ZERO, &[], &Cancellation::NEVER).unwrap_err().to_string(),
+        unknown
+    );
     assert!(store.receipts(121).unwrap().is_none());
     assert!(store.block(121).unwrap().is_none());
     let code = store.at_head().unwrap().code(&B256::repeat_byte(1));
@@ -193,7 +199,7 @@ fn accounts_and_slots_are_proven_present_and_absent() {
         let number = number - random.next(20).min(number);
         for index in 0..33 {
             let address = crate::state_common::address(index);
-            let proof = store.proof(number, address, &slots).unwrap();
+            let proof = store.proof(number, address, &slots, &Cancellation::NEVER).unwrap();
             let held = model.worlds[number as usize].accounts.get(&address);
             assert_eq!(proof.account, held.map(|held| held.0));
             assert_eq!(proof.storage.len(), slots.len());
@@ -248,10 +254,10 @@ fn old_states_are_proven_after_many_changes_and_without_a_limit_from_the_finaliz
         store.flush().unwrap();
     }
     let slots = [0, 1, 2, 2_000, 5_000].map(|slot: u64| B256::from(U256::from(slot)));
-    let refused = store.proof(1, contract, &slots).unwrap_err();
+    let refused = store.proof(1, contract, &slots, &Cancellation::NEVER).unwrap_err();
     assert!(matches!(refused, StateError::NotProvable { number: 1, oldest: 3, .. }), "{refused}");
     store.keep_from(1);
-    let proof = store.proof(1, contract, &slots).unwrap();
+    let proof = store.proof(1, contract, &slots, &Cancellation::NEVER).unwrap();
     check_proof(roots[1], &proof);
     assert_eq!(
         proof.storage.iter().map(|slot| slot.value.to()).collect::<Vec<u64>>(),
@@ -270,7 +276,7 @@ fn an_empty_state_is_proven_empty() {
     let refused = store.initialise(wrong, none.clone()).unwrap_err();
     assert!(matches!(refused, StateError::WrongRoot { .. }), "{refused}");
     store.initialise(meta, none.clone()).unwrap();
-    let proof = store.proof(0, Address::ZERO, &[B256::ZERO]).unwrap();
+    let proof = store.proof(0, Address::ZERO, &[B256::ZERO], &Cancellation::NEVER).unwrap();
     assert_eq!((proof.account, proof.storage_root), (None, EMPTY_ROOT_HASH));
     check_proof(EMPTY_ROOT_HASH, &proof);
     drop(store);

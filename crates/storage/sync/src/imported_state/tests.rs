@@ -6,8 +6,8 @@ use std::{collections::BTreeMap, fs, path::Path, sync::Arc};
 use alloy::consensus::proofs::storage_root_unhashed;
 use alloy_primitives::{Address, B256, Bytes, U256, hex, keccak256};
 use ande_execution::{
-    BridgeLink, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis, ImportedState, NoSenders,
-    Resolution,
+    BridgeLink, Cancellation, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis, ImportedState,
+    NoSenders, Resolution,
     state::{
         Account, AccountChange, BlockChanges, StateOptions, StateRead as _, StateStore, state_root,
     },
@@ -327,7 +327,7 @@ fn alloc_is_laid_over_the_state_and_a_node_loads_only_the_right_file() {
         assert_eq!(view.code(&account.code_hash).unwrap(), old.code);
         // A proof rebuilds trie nodes from the stored subtrie hashes, and verifies them.
         let slots: Vec<_> = old.slots.keys().step_by(97).copied().collect();
-        let proof = store.proof(0, *address, &slots).unwrap();
+        let proof = store.proof(0, *address, &slots, &Cancellation::NEVER).unwrap();
         assert!(proof.storage.iter().zip(&slots).all(|(it, slot)| it.value == old.slots[slot]));
     }
     drop((view, store));

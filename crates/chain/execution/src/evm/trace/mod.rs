@@ -30,7 +30,7 @@ pub use self::{
     transaction::{Position, Transaction as TracedTransaction},
 };
 use super::{
-    CallError, CallRequest, EvmReader,
+    CallError, CallRequest, EvmReader, ReadError,
     call::Message,
     database::DatabaseError,
     geth_errors,
@@ -149,7 +149,7 @@ impl EvmReader {
         let (mut traces, mut first_log) = (Vec::new(), 0);
         // Recovery stays on this thread, because new blocks need the thread pool.
         for (index, raw) in transactions[..last].iter().enumerate() {
-            self.cancellation.check()?;
+            self.cancellation.check(ReadError::Cancelled)?;
             let tx_hash = keccak256(raw);
             let tx =
                 recover(raw).map_err(|reason| geth_errors::not_repeatable(&tx_hash, &reason))?;
