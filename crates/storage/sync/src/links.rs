@@ -18,9 +18,9 @@ impl Links {
         Self { height: Height(0), hash: genesis_hash }
     }
 
-    /// Expects `block` next, without knowing its ancestors.
-    pub(crate) fn before(block: &Block) -> Self {
-        Self { height: Height(block.height().0.saturating_sub(1)), hash: block.header.parent_hash }
+    /// Expects the child of `block` next.
+    pub(crate) fn after(block: &Block) -> Self {
+        Self { height: block.height(), hash: block.hash() }
     }
 
     /// Hash of the last block.

@@ -198,7 +198,7 @@ pub enum SnapshotError {
     /// The blocks that accompany a state do not reach back far enough.
     #[error("the state comes with too few blocks: sync from another node")]
     TooFewBlocks,
-    /// The blocks that accompany a state do not fit into memory.
+    /// The blocks that accompany a state exceed the limits on their number or size.
     #[error("the state comes with too many blocks: try again when more of them are settled")]
     TooManyBlocks,
     /// All chunks arrived, but they do not form the state of the block.

@@ -11,11 +11,7 @@ use url::Url;
 use crate::{
     error::SnapshotError,
     snapshot::{Exported, new_file::NewFile, state_file::StateWriter},
-    state_sync::{
-        chunks::copy_chunks,
-        install::{header_of, last_block},
-        remote::Remote,
-    },
+    state_sync::{chunks::copy_chunks, install::header_of, remote::Remote},
 };
 
 /// Writes the latest state of the node at `source` to a new file. `on_progress` receives the number
@@ -34,17 +30,16 @@ pub async fn export_state(
     let mut remote = Remote::connect(source, &chain_identity(config, genesis_hash), None).await?;
     let config = &config.clone().at(Height(remote.offer.height));
     let identity = chain_identity(config, genesis_hash);
-    let target = remote.target(remote.extent(config.settles()).await?).await?;
-    let last = last_block(&target)?;
+    let target = remote.target(remote.extent(config.settles()).await?, new.part()).await?;
+    let last = target.blocks.last()?;
     let failed = || FileError::when("write", new.part());
-    let writer = StateWriter::begin(new.create()?, identity, &target);
-    let mut writer = writer.map_err(failed())?;
+    let mut writer = StateWriter::begin(new.create()?, identity, &target)?;
     let root = header_of(last)?.state_root;
     copy_chunks(root, target.accounts, &mut remote, &mut writer, on_progress).await?;
     let out = writer.finish().map_err(failed())?;
     Ok(Exported {
         height: last.block.height().0,
-        transactions: target.transactions(),
+        transactions: target.blocks.transactions(),
         block_hash: last.certificate.block_hash,
         execution_hash: last.block.header.execution_hash,
         bytes: new.finish(out)?,

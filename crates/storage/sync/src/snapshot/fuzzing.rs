@@ -1,6 +1,6 @@
 //! Entry points for `ande-fuzz`.
 
-use std::io;
+use std::{env, io, path::PathBuf};
 
 use ande_batch_codec::ExecutionRoots;
 use ande_execution::state::{StateChunk, StateExport, StateWant};
@@ -15,7 +15,10 @@ use super::{
 pub use crate::imported_state::fuzzing::{convert_dump, read_state_file};
 use crate::{
     error::SnapshotError,
-    state_sync::chunks::{ChunkSource, SyncTarget, copy_chunks},
+    state_sync::{
+        blocks::Blocks,
+        chunks::{ChunkSource, SyncTarget, copy_chunks},
+    },
 };
 
 /// Reads a snapshot file of either kind to its end, and verifies the chunks of a state. None if the
@@ -28,7 +31,7 @@ pub async fn read_snapshot(file: &[u8]) -> Option<()> {
         return Some(());
     }
     let mut reader = StateReader::read(parts).ok()?;
-    let (identity, target) = (reader.header.identity, reader.target().ok()?);
+    let (identity, target) = (reader.header.identity, reader.target(&destination()).ok()?);
     write_state(io::sink(), identity, &target, &mut reader).await?;
     reader.end().ok()
 }
@@ -50,8 +53,15 @@ pub async fn state_snapshot(
     mut state: StateExport,
 ) -> Option<Vec<u8>> {
     let (accounts, record) = (state.accounts().ok()?, state.receipts().ok()?);
-    let target = SyncTarget { blocks: vec![last], accounts, record, batch: None };
+    let mut blocks = Blocks::beside(&destination()).ok()?;
+    blocks.push(last).ok()?;
+    let target = SyncTarget { blocks, accounts, record, batch: None };
     write_state(Vec::new(), identity, &target, &mut state).await
+}
+
+/// Returns a path beside which the blocks of a state can be kept. Nothing is created at it.
+fn destination() -> PathBuf {
+    env::temp_dir().join("ande-snapshot")
 }
 
 async fn write_state<W: io::Write>(
@@ -60,7 +70,7 @@ async fn write_state<W: io::Write>(
     target: &SyncTarget,
     source: &mut impl ChunkSource,
 ) -> Option<W> {
-    let root = ExecutionRoots::decode(&target.blocks.last()?.block.execution)?.state;
+    let root = ExecutionRoots::decode(&target.blocks.last().ok()?.block.execution)?.state;
     let mut writer = StateWriter::begin(out, identity, target).ok()?;
     copy_chunks(root, target.accounts, source, &mut writer, |_| ()).await.ok()?;
     writer.finish().ok()

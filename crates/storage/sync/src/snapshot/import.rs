@@ -147,7 +147,7 @@ async fn import_state(
         return Err(SnapshotError::WrongChain { found, expected });
     }
     let genesis = syncable_genesis(config, genesis)?;
-    let target = reader.target()?;
+    let target = reader.target(&config.data_dir)?;
     let imported = install(config, &genesis, identity, target, &mut reader, false, |_| {}).await?;
     reader.end()?;
     Ok(imported)

@@ -4,6 +4,7 @@
 use std::{
     collections::BTreeSet,
     io::{self, BufRead, Write},
+    path::Path,
 };
 
 use alloy_rlp::{RlpDecodable, RlpEncodable};
@@ -18,7 +19,8 @@ use crate::{
         parts::{Magic, PartReader, PartWriter},
     },
     state_sync::{
-        chunks::{Blocks, ChunkSink, ChunkSource, FinalBatch, Missing, SyncTarget},
+        blocks::Blocks,
+        chunks::{ChunkSink, ChunkSource, FinalBatch, Missing, SyncTarget},
         remote::{MAX_CHUNK_BYTES, MAX_RECEIPTS_BYTES},
     },
 };
@@ -48,26 +50,29 @@ impl Canonical for StateHeader {
 pub(super) struct StateWriter<W: Write>(PartWriter<W>);
 
 impl<W: Write> StateWriter<W> {
-    pub(super) fn begin(out: W, identity: ChainIdentity, target: &SyncTarget) -> io::Result<Self> {
-        let height = |commit: Option<&ande_primitives::Commit>| {
-            commit.map_or(Height(0), |commit| commit.block.height())
-        };
+    pub(super) fn begin(
+        out: W,
+        identity: ChainIdentity,
+        target: &SyncTarget,
+    ) -> Result<Self, SnapshotError> {
         let batch = target.batch.unwrap_or(FinalBatch { index: 0, l1_block: 0 });
         let header = StateHeader {
             identity,
-            first: height(target.blocks.first()),
-            last: height(target.blocks.last()),
+            first: target.blocks.first()?.height,
+            last: target.blocks.last()?.block.height(),
             accounts: target.accounts,
             batch_index: batch.index,
             batch_l1_block: batch.l1_block,
         };
-        let mut parts = PartWriter::begin(out, MAGIC)?;
-        parts.put(&header.to_canonical())?;
-        for commit in &target.blocks {
-            parts.put(&commit.block.to_canonical())?;
-            parts.put(&commit.certificate.to_canonical())?;
+        let mut parts = PartWriter::begin(out, MAGIC).map_err(SnapshotError::Write)?;
+        let mut put = |bytes: &[u8]| parts.put(bytes).map_err(SnapshotError::Write);
+        put(&header.to_canonical())?;
+        for commit in target.blocks.read() {
+            let commit = commit?;
+            put(&commit.block.to_canonical())?;
+            put(&commit.certificate.to_canonical())?;
         }
-        parts.put(&target.record)?;
+        put(&target.record)?;
         Ok(Self(parts))
     }
 
@@ -104,23 +109,19 @@ impl<R: BufRead> StateReader<R> {
         Ok(Self { parts, header })
     }
 
-    pub(super) fn target(&mut self) -> Result<SyncTarget, SnapshotError> {
+    /// Reads everything except the chunks. The blocks go to the disk of `destination`.
+    pub(super) fn target(&mut self, destination: &Path) -> Result<SyncTarget, SnapshotError> {
         let StateHeader { first, last, accounts, batch_index, batch_l1_block, .. } = self.header;
-        let mut blocks = Blocks::default();
+        let mut blocks = Blocks::beside(destination)?;
         for height in (first.0..=last.0).map(Height) {
             let commit = read_commit(&mut self.parts);
             let commit = commit.map_err(|source| SnapshotError::Damaged { height, source })?;
-            blocks = blocks.with(commit)?;
+            blocks.push(commit)?;
         }
         let record = self.parts.bytes("the receipts", MAX_RECEIPTS_BYTES);
         let record = record.map_err(|source| self.damaged(source))?.into();
         let batch = FinalBatch { index: batch_index, l1_block: batch_l1_block };
-        Ok(SyncTarget {
-            blocks: blocks.all,
-            accounts,
-            record,
-            batch: (batch_index > 0).then_some(batch),
-        })
+        Ok(SyncTarget { blocks, accounts, record, batch: (batch_index > 0).then_some(batch) })
     }
 
     /// Verifies the checksum at the end of the file.

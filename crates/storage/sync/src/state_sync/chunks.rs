@@ -7,59 +7,25 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use alloy_primitives::{B256, Bytes};
 use ande_execution::state::{StateChunk, StateError, StateImport, StateWant};
-use ande_primitives::Commit;
 use serde::{Deserialize, Serialize};
 
-use crate::error::SnapshotError;
+use crate::{error::SnapshotError, state_sync::blocks::Blocks};
 
 /// Number of chunks that are requested together. It determines the order of the chunks in a
 /// snapshot file, so it must never change.
 const CHUNKS_PER_ROUND: usize = 8;
 
-/// Maximum number and total size of the blocks that accompany a state. They are all held in memory
-/// before any is verified.
-pub(crate) const MAX_BLOCKS: u64 = 100_000;
-const MAX_BLOCK_BYTES: usize = 4 << 30;
-
-/// Collects the blocks that accompany a state, and enforces their limits.
-#[derive(Default)]
-pub(crate) struct Blocks {
-    pub(crate) all: Vec<Commit>,
-    bytes: usize,
-}
-
-impl Blocks {
-    pub(crate) fn with(mut self, commit: Commit) -> Result<Self, SnapshotError> {
-        let held = |transaction: &Bytes| size_of::<Bytes>() + transaction.len();
-        self.bytes += commit.block.transactions.iter().map(held).sum::<usize>()
-            + commit.block.execution.len()
-            + size_of_val(&commit.certificate.signatures[..]);
-        if self.bytes > MAX_BLOCK_BYTES || self.all.len() as u64 > MAX_BLOCKS {
-            return Err(SnapshotError::TooManyBlocks);
-        }
-        self.all.push(commit);
-        Ok(self)
-    }
-}
-
 /// The state to sync, with everything that accompanies it except the chunks.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct SyncTarget {
     /// Consecutive blocks. The state is that after the last one.
-    pub(crate) blocks: Vec<Commit>,
+    pub(crate) blocks: Blocks,
     /// The number of accounts in the state, as a hint.
     pub(crate) accounts: u32,
     /// Header and receipts of the last block.
     pub(crate) record: Bytes,
     /// The last final batch that ends with one of the blocks.
     pub(crate) batch: Option<FinalBatch>,
-}
-
-impl SyncTarget {
-    /// Counts the transactions in the blocks.
-    pub(crate) fn transactions(&self) -> u64 {
-        self.blocks.iter().map(|commit| commit.block.transactions.len() as u64).sum()
-    }
 }
 
 /// A batch, and the L1 block in which the contract accepted it.
@@ -158,24 +124,5 @@ impl ChunkSink for StateSink {
     ) -> Result<BTreeSet<StateWant>, SnapshotError> {
         let want = want.clone();
         self.work(move |import| import.put(&want, &chunk)).await
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use ande_membership::test_support::chain;
-
-    use super::*;
-
-    #[test]
-    fn blocks_that_would_not_fit_into_memory_are_refused_while_they_come() {
-        let fit = |commit: &Commit, count: u64| {
-            (0..count).try_fold(Blocks::default(), |blocks, _| blocks.with(commit.clone())).is_ok()
-        };
-        let mut commit = chain(1).remove(0);
-        assert!(fit(&commit, MAX_BLOCKS) && !fit(&commit, MAX_BLOCKS + 2));
-        // All copies share these bytes.
-        commit.block.transactions = vec![Bytes::from(vec![0; MAX_BLOCK_BYTES / 1_000])].into();
-        assert!(fit(&commit, 999) && !fit(&commit, 1_001));
     }
 }

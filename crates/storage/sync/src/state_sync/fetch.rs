@@ -54,7 +54,7 @@ pub async fn fetch_snapshot(
         Some(extent) => extent,
         None => remote.extent(config.settles()).await?,
     };
-    let target = remote.target(extent).await?;
+    let target = remote.target(extent, &draft).await?;
     if !resumes {
         discard_draft(&draft, identity).await?;
         std::fs::create_dir_all(&draft).map_err(FileError::when("make", &draft))?;

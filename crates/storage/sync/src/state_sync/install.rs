@@ -4,7 +4,6 @@
 use std::{path::Path, sync::Arc};
 
 use alloy::{consensus::Header, eips::BlockId, primitives::B256};
-use ande_batch_codec::check_transactions;
 use ande_batcher::{begin_after, read_final_batch};
 use ande_bridge::Deposits;
 use ande_config::{Genesis, NodeConfig};
@@ -13,7 +12,7 @@ use ande_execution::{
     state::{BLOCK_HASHES, StateImport, StateOptions},
 };
 use ande_l1::{L1Reader, read_beginning};
-use ande_primitives::{Certificate, Commit, CommitError, Domain, Height};
+use ande_primitives::{Certificate, Commit, Domain, Height};
 use ande_store::{BatchRow, ChainIdentity, ForcedStart, Store, StoreError};
 use ande_util::file_error::FileError;
 use serde::Serialize;
@@ -22,9 +21,11 @@ use crate::{
     data_dir::{STATE_DIR, remove_dir},
     error::{Refusal, SnapshotError, SyncError},
     execution::arrived_deposits,
-    links::Links,
     restore::derivation_source,
-    state_sync::chunks::{ChunkSource, FinalBatch, StateSink, SyncTarget, copy_chunks},
+    state_sync::{
+        blocks::Blocks,
+        chunks::{ChunkSource, FinalBatch, StateSink, SyncTarget, copy_chunks},
+    },
     validator_sets::{learn_sets, members},
 };
 
@@ -72,10 +73,6 @@ pub(crate) fn syncable_genesis(
     }
 }
 
-pub(crate) fn last_block(target: &SyncTarget) -> Result<&Commit, SnapshotError> {
-    target.blocks.last().ok_or(SnapshotError::Empty)
-}
-
 pub(crate) fn header_of(commit: &Commit) -> Result<Header, SnapshotError> {
     let header = Payload::of_block(&commit.block).decode_header();
     header.map_err(|error| refused(commit, Refusal::Execution(error.to_string())))
@@ -91,42 +88,33 @@ pub(crate) async fn install(
     config: &NodeConfig,
     (genesis, options): &(EvmGenesis, StateOptions),
     identity: ChainIdentity,
-    mut target: SyncTarget,
+    target: SyncTarget,
     source: &mut impl ChunkSource,
     resumes: bool,
     on_progress: impl FnMut(u64),
 ) -> Result<Imported, SnapshotError> {
     let store = Store::open(&config.data_dir, identity).await?;
     let made = async {
-        let first = target.blocks.first().ok_or(SnapshotError::Empty)?.block.header.clone();
+        let (first, last) = (target.blocks.first()?, target.blocks.last()?);
         // A node that has all blocks may replay them in a new era, which needs the whole forced
         // queue.
         let is_late = first.height > Height(1);
         if is_late && !resumes {
-            let position = last_block(&target)?.block.header.forced();
+            let position = last.block.header.forced();
             store.put_forced_start(&ForcedStart { position, ..ForcedStart::default() }).await?;
         }
-        let settlement = learn_sets(config, &store, is_late.then_some(&first)).await?;
+        let settlement = learn_sets(config, &store, is_late.then_some(first)).await?;
         let batch = match &settlement {
             Some(it) => final_batch(config, &it.reader, &store, target.batch, is_late).await?,
             None => None,
         };
         let settled = batch.as_ref().map(|row| row.header.last_block_hash);
-        prove(&mut target.blocks, settled, &store).await?;
-        let headers = target.blocks.iter().map(header_of).collect::<Result<Vec<_>, _>>()?;
-        let last = last_block(&target)?;
+        prove(&target.blocks, settled, &store).await?;
         let state_root = header_of(last)?.state_root;
-        for commit in &target.blocks {
-            // Skip the blocks that an interrupted call has stored.
-            match store.latest() {
-                Height(0) => store.commit_first(commit).await?,
-                latest if commit.block.height() > latest => store.commit(commit).await?,
-                _ => {}
-            }
-        }
+        let headers = store_blocks(&target.blocks, &store).await?;
         if let Some(members) = members(config, &store).await? {
-            for commit in &target.blocks {
-                members.read(&commit.block).await?;
+            for commit in target.blocks.read() {
+                members.read(&commit?.block).await?;
             }
         }
         if let Some(batch) = batch {
@@ -151,8 +139,8 @@ pub(crate) async fn install(
         }
         Ok(Imported {
             height: last.block.height().0,
-            transactions: target.transactions(),
-            block_hash: last.certificate.block_hash,
+            transactions: target.blocks.transactions(),
+            block_hash: last.block.hash(),
             execution_hash: last.block.header.execution_hash,
             state_root,
             void_blocks: 0,
@@ -193,38 +181,45 @@ async fn note_deposits(config: &NodeConfig, store: &Store) -> Result<(), SyncErr
     Ok(store.put_forced_start(&start).await?)
 }
 
-/// Verifies that a quorum signed the last block, or that it is the `settled` block, and that the
-/// other blocks are its ancestors. Drops the certificates that cannot be verified, for example
-/// because their validator set is no longer known. The hash chain already proves those blocks.
-async fn prove(
-    blocks: &mut [Commit],
-    settled: Option<B256>,
-    store: &Store,
-) -> Result<(), SnapshotError> {
+fn domain(store: &Store) -> Domain {
     let identity = store.identity();
-    let domain = Domain::new(identity.l1_chain_id, identity.consensus, identity.l2_chain_id);
-    let Some(last) = blocks.last() else { return Err(SnapshotError::Empty) };
+    Domain::new(identity.l1_chain_id, identity.consensus, identity.l2_chain_id)
+}
+
+/// Verifies that a quorum signed the last block, or that it is the `settled` block. The hash chain
+/// then proves the other blocks.
+async fn prove(blocks: &Blocks, settled: Option<B256>, store: &Store) -> Result<(), SnapshotError> {
+    let (first, last) = (blocks.first()?.height, blocks.last()?);
     let height = last.block.height();
     // After a halt the nodes stay at the settled block, whose validator set the contract no longer
     // has.
     if settled != Some(last.block.hash()) {
         let set = store.set_at(height).await?.ok_or(SnapshotError::NoSet(height))?;
-        last.verify(&domain, &set).map_err(|error| refused(last, error.into()))?;
+        last.verify(&domain(store), &set).map_err(|error| refused(last, error.into()))?;
     }
-    let first = blocks[0].block.height();
     if first > Height(1) && height.0.saturating_sub(first.0) < BLOCK_HASHES {
         return Err(SnapshotError::TooFewBlocks);
     }
-    let mut links = Links::before(&blocks[0].block);
-    for commit in blocks {
-        links.extend(&commit.block).map_err(|error| refused(commit, error))?;
-        commit.block.check().map_err(|error| refused(commit, CommitError::from(error).into()))?;
-        check_transactions(&commit.block)
-            .map_err(|error| refused(commit, Refusal::Execution(error.to_string())))?;
+    Ok(())
+}
+
+/// Stores proven blocks and returns their Ethereum headers. Drops the certificates that cannot be
+/// verified, for example because their validator set is no longer known.
+async fn store_blocks(blocks: &Blocks, store: &Store) -> Result<Vec<Header>, SnapshotError> {
+    let (domain, mut headers) = (domain(store), Vec::new());
+    for commit in blocks.read() {
+        let mut commit = commit?;
+        headers.push(header_of(&commit)?);
         let set = store.set_at(commit.block.height()).await?;
         if set.is_none_or(|set| commit.verify(&domain, &set).is_err()) {
             commit.certificate = Certificate::without_votes(&commit.block.header);
         }
+        // Skip the blocks that an interrupted call has stored.
+        match store.latest() {
+            Height(0) => store.commit_first(&commit).await?,
+            latest if commit.block.height() > latest => store.commit(&commit).await?,
+            _ => {}
+        }
     }
-    Ok(())
+    Ok(headers)
 }

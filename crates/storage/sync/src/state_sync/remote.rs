@@ -1,6 +1,6 @@
 //! The state sync client: downloads another node's latest state and the blocks before it.
 
-use std::time::Duration;
+use std::{path::Path, time::Duration};
 
 use alloy_primitives::{B256, Bytes, hex};
 use ande_execution::state::{BLOCK_HASHES, StateChunk, StateWant};
@@ -16,7 +16,10 @@ use url::Url;
 use crate::{
     error::SnapshotError,
     follower::{StateOffer, certified_block},
-    state_sync::chunks::{Blocks, ChunkSource, FinalBatch, MAX_BLOCKS, SyncTarget},
+    state_sync::{
+        blocks::{Blocks, MAX_BLOCKS},
+        chunks::{ChunkSource, FinalBatch, SyncTarget},
+    },
 };
 
 /// Timeout for opening a connection.
@@ -158,15 +161,16 @@ impl Remote {
         })
     }
 
-    /// Downloads everything except the chunks.
+    /// Downloads everything except the chunks. The blocks go to the disk of `destination`.
     pub(crate) async fn target(
         &self,
         Extent { offer, first, batch }: Extent,
+        destination: &Path,
     ) -> Result<SyncTarget, SnapshotError> {
-        let blocks = (first..=offer.height).map(|height| self.block(Height(height)));
-        let blocks = futures::stream::iter(blocks).buffered(MAX_CONCURRENT_REQUESTS);
-        let add = |blocks: Blocks, commit| std::future::ready(blocks.with(commit));
-        let blocks = blocks.try_fold(Blocks::default(), add).await?.all;
+        let mut blocks = Blocks::beside(destination)?;
+        let commits = (first..=offer.height).map(|height| self.block(Height(height)));
+        let commits = futures::stream::iter(commits).buffered(MAX_CONCURRENT_REQUESTS);
+        commits.try_for_each(|commit| std::future::ready(blocks.push(commit))).await?;
         let record = self.record().await?;
         Ok(SyncTarget { blocks, accounts: offer.accounts, record, batch })
     }
