@@ -82,7 +82,7 @@ validator:
   serviceType: LoadBalancer
   resources:
     requests: {cpu: 2, memory: 4Gi}
-    limits: {memory: 4Gi}
+    limits: {memory: 8Gi}
   nodeSelector: {}
   tolerations: []
 
@@ -109,7 +109,7 @@ follower:
     accessMode: ReadWriteOnce
   resources:
     requests: {cpu: 2, memory: 4Gi}
-    limits: {memory: 4Gi}
+    limits: {memory: 8Gi}
   nodeSelector: {}
   tolerations: []
 

@@ -66,11 +66,12 @@ pub use evm::fuzzing;
 pub use evm::{
     BlockOverrides, BlockReceipts, BlockRequest, BridgeLink, COURIER, COURIER_BYTES, COURIER_GAS,
     Call, CallError, CallRequest, Collision, EmbeddedExecutor, EvmConfig, EvmGenesis, EvmReader,
-    ExecutedReceipt, GATE, GenesisEntries, GenesisError, ImportError, ImportedState,
+    ExecutedReceipt, GATE, GasLimits, GenesisEntries, GenesisError, ImportError, ImportedState,
     IndexedReceipts, MAX_GENESIS_BYTES, NextFees, NoSenders, Position, PrecompileOverrides,
     ReadError, ReceiptView, Resolution, SenderSource, SimulatedBlock, SimulationError,
-    SimulationRequest, StateOverrides, StoredReceipts, Trace, TraceTypes, TracedTransaction,
-    Tracer, TransactionTrace, Witness, finish_import, simulation_code, system_contracts,
+    SimulationRequest, StateOverrides, StoredReceipts, TRACER_MEMORY, Trace, TraceTypes,
+    TracedTransaction, Tracer, TransactionTrace, Witness, call_memory, finish_import,
+    simulation_code, system_contracts,
 };
 pub use executor::{
     Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,

@@ -20,16 +20,13 @@ use crate::{
     chain::{Body, Feed, HeaderCache, Reference},
     fee_cache::FeeCache,
     filter_table::Filters,
-    reads::{BlockCache, Quota, ReadPool},
+    reads::{BlockCache, CACHE_BYTES, Quota, ReadPool, TRIE_REBUILDS},
     views::RecentBlocks,
 };
 
 /// Time for which a process that replaced its predecessor relies on the predecessor's head, so that
 /// a restart in place does not take the node out of the load balancer.
 const SUCCESSOR_GRACE: Duration = Duration::from_secs(10);
-
-/// Memory of the cache of blocks, and of the cache of their receipts.
-pub(crate) const CACHE_BYTES: usize = 32 << 20;
 
 /// The readers of a listener's responses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,12 +101,12 @@ impl Context {
         let limits = &services.limits;
         let heads = services.store.heads();
         let stored = *heads.borrow();
-        let blocks_at_once = 2 * limits.heavy_reads.max(4);
+        let blocks_at_once = limits.blocks_at_once();
         Arc::new(Self {
             sync_waits: Quota::places(limits.sync_waits),
             state_reads: ReadPool::new(limits.state_reads),
             heavy_reads: ReadPool::new(limits.heavy_reads),
-            trie_rebuilds: ReadPool::new(2),
+            trie_rebuilds: ReadPool::new(TRIE_REBUILDS),
             block_reads: Quota::threads(blocks_at_once),
             subscriptions: Quota::places(limits.total_subscriptions),
             turns: Quota::threads(limits.heavy_reads),

@@ -6,10 +6,7 @@ use alloy_primitives::{Address, Bytes};
 use ande_consensus_api::{TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
 use ande_l1::L1View;
-use ande_net::{
-    http_server::{IpNet, SMALL_RESPONSE_BYTES},
-    peer::Hello,
-};
+use ande_net::{http_server::IpNet, peer::Hello};
 use ande_primitives::{EpochSet, NodeId, forks::ForkOutlook};
 use ande_signing::remote_signer::SignerState;
 use ande_store::Store;
@@ -18,8 +15,8 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    AttestationSource, BridgeProgress, Draining, Finances, OpsAccess, RpcApis, chain::Feed,
-    context::CACHE_BYTES, delay::Collector, index::Index,
+    AttestationSource, BridgeProgress, Draining, Finances, OpsAccess, RpcApis, delay::Collector,
+    index::Index,
 };
 
 /// What other nodes last said of themselves.
@@ -158,17 +155,6 @@ pub struct RpcLimits {
     pub default_tip: u64,
     /// Lowest tip that the pool takes; nothing lower is suggested.
     pub min_tip: u128,
-}
-
-impl RpcLimits {
-    /// Returns the most memory that the server's queues and caches take, in bytes.
-    #[must_use]
-    pub const fn memory(&self) -> usize {
-        // Requests count as text and as parsed parameters. The response that fills the budget may
-        // exceed it, and so may small ones.
-        let responses = self.unsent_bytes + self.answer_bytes as usize + SMALL_RESPONSE_BYTES;
-        2 * self.request_bytes + responses + 2 * CACHE_BYTES + Feed::MEMORY
-    }
 }
 
 impl Default for RpcLimits {

@@ -97,7 +97,6 @@ pub(crate) async fn run(
         name = config.name,
         validator = keys.signer().map_or("none, following".into(), |signer| signer.to_string()),
         node = %keys.node.id(),
-        memory_bound_mib = memory::bound(&config) >> 20,
         "starting"
     );
     ande_preflight::check_ports(&config)?;
@@ -150,6 +149,7 @@ async fn assemble(
     let mut services = Services::new(stop.clone());
     let genesis = Genesis::read(&config)?;
     ande_preflight::check_attester(&config, &genesis)?;
+    memory::log_bound(&config, &genesis);
     let block_zero = genesis.payload();
     let mut storage = Storage::open(&config, &keys, block_zero.hash()).await?;
     AttesterHistory(&storage.store).check(config.attester.as_ref()).await?;

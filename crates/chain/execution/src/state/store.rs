@@ -37,6 +37,9 @@ const MAX_ROLLED_BACK_KEYS: usize = 50_000;
 /// The same for the blocks from the last finalized one on, which other chains need proofs of, and
 /// for recent blocks whose snapshots were dropped early.
 const MAX_KEYS_SINCE_FINALIZED: usize = 2_000_000;
+/// Memory of a changed key in a rollback. In the worst case each account has one changed slot, whose
+/// set takes a B-tree node of 368 bytes.
+const ROLLED_BACK_KEY_BYTES: usize = 240;
 
 /// The state of the chain. All of it is on disk, a few blocks behind the head, and recently changed
 /// nodes are in memory.
@@ -64,6 +67,9 @@ impl std::fmt::Debug for StateStore {
 }
 
 impl StateStore {
+    /// Maximum memory of a proof or witness for a block whose trie must be rebuilt.
+    pub const REBUILD_MEMORY: usize = MAX_KEYS_SINCE_FINALIZED * ROLLED_BACK_KEY_BYTES;
+
     /// Opens or creates the store in a directory of its own, at the newest durable block.
     ///
     /// # Errors

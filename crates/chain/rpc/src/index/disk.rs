@@ -33,6 +33,8 @@ const SIZES: Sizes = Sizes { cache: 16 << 20, memtable: 8 << 20 };
 /// The names end with the version of the format. An index of another format lacks these keyspaces,
 /// and is rebuilt.
 const TABLES: [(&str, Reads); 2] = [("postings1", Reads::FewRanges), ("summaries1", Reads::Keys)];
+/// Maximum memory of the database.
+pub(crate) const MEMORY: usize = SIZES.memory(TABLES.len());
 /// The extension of a directory that is being deleted.
 const REMOVED: &str = "removed";
 

@@ -4,7 +4,16 @@ use std::{fmt, ops::Range, sync::Arc};
 
 use parking_lot::RwLock;
 
-use crate::index::{Order, Query, Search, block::IndexedBlock, disk::DiskSnapshot};
+use crate::index::{
+    Order, Query, Search,
+    block::IndexedBlock,
+    disk::{self, DiskSnapshot},
+    writer::GROUP_POSTINGS,
+};
+
+/// Memory of the blocks that are not on disk yet. The block that ends a group can bring it to four
+/// times [`GROUP_POSTINGS`], and a posting takes up to 64 bytes while it is written.
+const RECENT_MEMORY: usize = 4 * GROUP_POSTINGS * 64;
 
 /// The index at one moment.
 pub(crate) struct View {
@@ -27,6 +36,9 @@ impl View {
 pub struct Index(Arc<RwLock<Option<Arc<View>>>>);
 
 impl Index {
+    /// Maximum memory of the index, in bytes.
+    pub const MEMORY: usize = disk::MEMORY + RECENT_MEMORY;
+
     /// Starts a search in `blocks`. The search does not see blocks that are indexed later.
     #[must_use]
     pub fn search(&self, query: Query, blocks: Range<u64>, order: Order) -> Search {

@@ -8,11 +8,16 @@
 //!   waits in a [`ReadPool`] then never starts, and a running one ends before its next EVM
 //!   execution. It holds its share until it ends.
 //! - **Memory.** A [`BlockCache`] and the feed of new blocks are bounded in bytes, and a call or
-//!   subscription that waits for its client holds no block.
+//!   subscription that waits for its client holds no block. [`memory`] adds up the limits.
 
 mod cache;
+mod memory;
 mod pool;
 
 pub(crate) use ande_net::http_server::{Caller, Permit, Quota};
 
-pub(crate) use self::{cache::BlockCache, pool::ReadPool};
+pub(crate) use self::{
+    cache::BlockCache,
+    memory::{CACHE_BYTES, TRIE_REBUILDS},
+    pool::ReadPool,
+};

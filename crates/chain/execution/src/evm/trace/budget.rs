@@ -23,7 +23,7 @@ use serde::Serialize;
 use super::erc7562::MAX_PADDING;
 
 /// Maximum memory of the traces of one response, in bytes.
-pub(super) const MAX_TRACE_BYTES: usize = 256 << 20;
+pub(crate) const MAX_TRACE_BYTES: usize = 256 << 20;
 
 /// Memory of a recorded step without its stack and memory, and of a call without its data.
 const RECORD_BYTES: usize = 320;

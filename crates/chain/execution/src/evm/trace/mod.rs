@@ -23,6 +23,7 @@ use alloy_rpc_types_trace::{geth::GethDebugTracingOptions, parity::TraceResults}
 use revm::context_interface::result::{EVMError, ResultAndState};
 use serde::Serialize;
 
+pub(super) use self::budget::MAX_TRACE_BYTES;
 use self::{parity::ParityTracer, transaction::Transaction};
 pub use self::{
     parity::TraceTypes,
