@@ -4,20 +4,37 @@ use std::time::Duration;
 
 const INITIAL_DELAY: Duration = Duration::from_millis(500);
 const MAX_DELAY: Duration = Duration::from_secs(8);
-/// Total delay after which the request fails.
+/// The default total delay after which the request fails.
 const MAX_WAIT: Duration = Duration::from_mins(3);
 
 /// The delays between consecutive requests that were rate limited.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Backoff {
     waited: Duration,
+    limit: Duration,
+}
+
+impl Default for Backoff {
+    fn default() -> Self {
+        Self::within(MAX_WAIT)
+    }
 }
 
 impl Backoff {
+    /// Creates a backoff that gives up once its delays add up to `limit`.
+    pub(crate) const fn within(limit: Duration) -> Self {
+        Self { waited: Duration::ZERO, limit }
+    }
+
+    /// Starts again after a request that was not rate limited.
+    pub(crate) const fn reset(&mut self) {
+        self.waited = Duration::ZERO;
+    }
+
     /// Returns the delay before the next request, or `None` to give up. `retry_after` is the delay
     /// that the server asks for.
     pub(crate) fn next_delay(&mut self, retry_after: Duration) -> Option<Duration> {
-        let left = MAX_WAIT.checked_sub(self.waited).filter(|left| !left.is_zero())?;
+        let left = self.limit.checked_sub(self.waited).filter(|left| !left.is_zero())?;
         let delay = self.waited.clamp(INITIAL_DELAY, MAX_DELAY).max(retry_after).min(left);
         self.waited += delay;
         Some(delay)

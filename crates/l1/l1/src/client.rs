@@ -80,6 +80,17 @@ impl L1Client {
         *self.endpoints.backoff() = Some(Backoff::default());
     }
 
+    /// Like [`new`](Self::new), but waits out a rate limit for as long as for a response. This is for
+    /// checks, which must neither mistake a provider's free plan for a fault nor hang.
+    ///
+    /// # Errors
+    /// [`L1Error::NoEndpoint`] without a URL.
+    pub fn for_checks(urls: &[Url], chain_id: u64, timeout: Duration) -> Result<Self, L1Error> {
+        let client = Self::new(urls, chain_id, timeout)?;
+        *client.endpoints.backoff() = Some(Backoff::within(timeout));
+        Ok(client)
+    }
+
     pub(crate) fn shared(&self) -> &Endpoints {
         &self.endpoints
     }

@@ -120,7 +120,7 @@ impl Endpoints {
                     Some(FIRST_RETRY_DELAY * (1 << (dropped - 1)))
                 }
                 _ => {
-                    *backoff = Backoff::default();
+                    backoff.reset();
                     None
                 }
             });

@@ -32,14 +32,17 @@ impl L1Client {
 /// limit.
 #[must_use]
 pub fn is_oversized(error: &TransportError) -> bool {
-    source(error).is_some_and(|NoResponse(reason)| reason.starts_with(TOO_LARGE))
+    source(error).is_some_and(|NoResponse { reason, .. }| reason.starts_with(TOO_LARGE))
 }
 
 /// The reason why a request has no usable response. Unlike [`L1Error::Unreachable`], it does not
 /// call the endpoint L1, because commands also use providers for the rollup.
 #[derive(Debug, thiserror::Error)]
-#[error("{0}")]
-struct NoResponse(String);
+#[error("{url}: {reason}")]
+struct NoResponse {
+    url: String,
+    reason: String,
+}
 
 #[derive(Clone, Debug)]
 struct Adapter(L1Client);
@@ -70,7 +73,9 @@ fn payload(error: L1Error) -> TransportResult<ErrorPayload> {
             message: "execution reverted".into(),
             data: Some(to_raw_value(&reverted.data).map_err(TransportError::ser_err)?),
         }),
-        L1Error::Unreachable { reason, .. } => Err(TransportErrorKind::custom(NoResponse(reason))),
+        L1Error::Unreachable { url, reason, .. } => {
+            Err(TransportErrorKind::custom(NoResponse { url, reason }))
+        }
         other => Err(TransportErrorKind::custom(other)),
     }
 }

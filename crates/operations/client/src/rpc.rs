@@ -63,8 +63,8 @@ impl Rpc {
     /// # Errors
     /// The HTTP client cannot be created.
     pub fn new(url: impl Into<String>, timeout: Duration) -> Result<Self> {
-        ande_net::http_client::install_tls();
-        let (url, mut http) = (url.into(), reqwest::Client::builder().timeout(timeout).no_proxy());
+        let (url, mut http) =
+            (url.into(), ande_net::http_client::base().timeout(timeout).no_proxy());
         if url.starts_with("http://") {
             // Reading the system's certificates costs far more than a request.
             http = http.tls_certs_only([]);

@@ -54,6 +54,20 @@ async fn proxy(upstream: String, own: fn(&Value) -> Option<Value>) -> String {
     url
 }
 
+/// Mines two blocks on top of each transaction, for which commands wait on a public L1.
+async fn confirm_transactions(anvil: String) {
+    let l1 = ProviderBuilder::new().connect_http(anvil.parse().unwrap());
+    while let Ok(head) = l1.get_block_number().await {
+        for number in head.saturating_sub(1)..=head {
+            if l1.get_block_transaction_count_by_number(number.into()).await.unwrap() > Some(0) {
+                l1.raw_request::<_, Value>("evm_mine".into(), ()).await.unwrap();
+                break;
+            }
+        }
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
 /// A user with a funded `my.key`, a `network.json`, and a Sepolia node on the same machine.
 struct User {
     dir: TempDir,
@@ -221,6 +235,7 @@ async fn the_test_genesis_stays_on_this_machine() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let user = User::new().await;
+    tokio::spawn(confirm_transactions(user.anvil.url()));
     let listeners = node::Listeners::free();
     let (rpc, env) = (&listeners.rpc, listeners.env());
     let dir = user.dir.path();

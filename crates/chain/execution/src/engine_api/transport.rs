@@ -32,9 +32,8 @@ impl Transport {
                 "its URL must begin with http:// or https://".into(),
             ));
         }
-        ande_net::http_client::install_tls();
         // Neither a redirect nor a proxy may see the token or stand in for the client.
-        let http = reqwest::Client::builder()
+        let http = ande_net::http_client::base()
             .redirect(Policy::none())
             .no_proxy()
             .pool_max_idle_per_host(MAX_IDLE)

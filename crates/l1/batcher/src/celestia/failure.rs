@@ -41,6 +41,11 @@ pub(crate) fn of_submission(error: &Error, bytes: usize) -> DataLayerError {
 pub(crate) fn of_reading(error: &Error, height: u64) -> DataLayerError {
     let text = error.to_string();
     match error {
+        Error::Call(_) if says(&text, &["below tail", "below the tail"]) => {
+            let remedy =
+                "a light node keeps only seven days of data: set celestia.url to an archival node";
+            DataLayerError::Refused(format!("{text}; {remedy}"))
+        }
         Error::Call(_) if says(&text, &ABSENT) => DataLayerError::Absent(height),
         Error::Call(_) => DataLayerError::Refused(text),
         _ => DataLayerError::Unreachable(text),

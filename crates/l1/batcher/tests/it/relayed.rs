@@ -38,7 +38,7 @@ fn forwarder(coordinator: Address) -> Bytes {
 fn through_a_contract(request: &mut TxRequest) {
     let mut input = request.input.to_vec();
     input[CERTIFICATE + 31] = 7;
-    (request.to, request.input) = (FORWARDER, input.into());
+    (request.to, request.input) = (FORWARDER.into(), input.into());
 }
 
 /// The certificate stands behind its signatures.

@@ -5,12 +5,12 @@ use std::time::Duration;
 use alloy::{
     eips::BlockId,
     primitives::{Address, B256, Bloom, Bytes, U256},
-    providers::{Provider as _, RootProvider},
+    providers::Provider as _,
     rpc::types::Filter,
     sol,
     sol_types::SolValue as _,
 };
-use ande_l1::{BlobSource, L1Client, L1Error, LogSpan, oversized_response, rpc_client};
+use ande_l1::{ANY_CHAIN, BlobSource, L1Client, L1Error, LogSpan, is_oversized};
 use ande_net::http_client::{for_rpc, parsed_size, response_limit};
 use axum::{Json, Router, body::Bytes as Body, routing::post};
 use serde_json::{Value, json};
@@ -119,10 +119,9 @@ async fn a_provider_limits_results_errors_and_batches_by_method() {
         repeated(&json!(["ITEMS"]), &json!({ "id": 0, "result": "0x1" }), 1024),
     ] {
         let url = always(response).await;
-        let provider: RootProvider =
-            RootProvider::new(rpc_client(for_rpc(&url).unwrap(), url.clone()));
-        let error = provider.get_block_number().await.unwrap_err();
-        assert_eq!(oversized_response(&error).map(|error| error.limit), Some(64 << 10), "{error}");
+        let client = L1Client::for_command(for_rpc(&url).unwrap(), &url, ANY_CHAIN, |_| {});
+        let error = client.provider().get_block_number().await.unwrap_err();
+        assert!(is_oversized(&error) && error.to_string().contains("65536 bytes"), "{error}");
         let error = error.to_string();
         assert!(error.contains(url.authority()) && !error.contains("key"), "{error}");
     }

@@ -1,12 +1,8 @@
 //! The values of the chain's parameters as people write them.
 
 use ande_primitives::forks::{DATA_PLACES, Parameter, Unit};
+use ande_util::amount::{WEI, parse_wei};
 use eyre::{ContextCompat as _, Result};
-
-use crate::amount::parse_units;
-
-/// The units of amounts, with their decimals. `gwei` comes before `wei`, which it ends with.
-const AMOUNT_UNITS: [(&str, u8); 3] = [("ether", 18), ("gwei", 9), ("wei", 0)];
 
 /// Parses a whole number in the parameter's own unit, or a value with a unit.
 pub(super) fn parse(parameter: Parameter, text: &str) -> Result<u128> {
@@ -15,14 +11,10 @@ pub(super) fn parse(parameter: Parameter, text: &str) -> Result<u128> {
         let nanos = humantime::parse_duration(text).ok()?.as_nanos();
         nanos.is_multiple_of(nanos_per_unit).then_some(nanos / nanos_per_unit)
     };
-    let amount = || {
-        AMOUNT_UNITS.into_iter().find_map(|(unit, decimals)| {
-            parse_units(text.strip_suffix(unit)?.trim_end(), decimals).ok()?.try_into().ok()
-        })
-    };
+    let amount = || parse_wei(text, WEI).ok()?.try_into().ok();
     let (value, form) = match parameter.unit() {
         Unit::Number => (number(), "a whole number".to_owned()),
-        Unit::Wei => (number().or_else(amount), "wei, or an amount such as 0.02gwei".to_owned()),
+        Unit::Wei => (amount(), "wei, or an amount such as 0.02gwei".to_owned()),
         Unit::Seconds => {
             (number().or_else(|| duration(1_000_000_000)), "whole seconds, or 2m".to_owned())
         }

@@ -59,7 +59,7 @@ impl LiveView {
     /// Creates a view that redraws in place on a terminal.
     pub(crate) fn new(voice: Voice) -> Self {
         Self {
-            http: reqwest::Client::builder().no_proxy().build().unwrap_or_default(),
+            http: ande_net::http_client::base().no_proxy().build().unwrap_or_default(),
             voice,
             terminal: voice == Voice::Output && std::io::stdout().is_terminal(),
             drawn_lines: 0,
