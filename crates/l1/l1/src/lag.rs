@@ -6,7 +6,7 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Mutex, MutexGuard, PoisonError},
+    sync::{Mutex, PoisonError},
     time::Duration,
 };
 
@@ -34,26 +34,51 @@ const STATE_READS: [&str; 7] = [
     "eth_simulateV1",
 ];
 
-/// The highest block of a recent receipt from each endpoint. A command makes several clients for
-/// one endpoint, and each must see the effects of transactions that another has sent.
-fn receipt_blocks() -> MutexGuard<'static, BTreeMap<Url, u64>> {
-    static BLOCKS: Mutex<BTreeMap<Url, u64>> = Mutex::new(BTreeMap::new());
-    BLOCKS.lock().unwrap_or_else(PoisonError::into_inner)
+/// The blocks that a command has seen at an endpoint.
+#[derive(Clone, Copy, Debug, Default)]
+struct Seen {
+    /// The head when the command started, or when it last confirmed a transaction.
+    start: Option<u64>,
+    /// The highest block of a receipt that a lagging node may still lack.
+    receipt: Option<u64>,
 }
 
 impl L1Client {
-    /// Makes a command's later reads see the state of this block, or a newer one.
-    pub(crate) fn saw_receipt_in(&self, block: u64) {
-        if let Some(command) = &self.shared().command {
-            let mut blocks = receipt_blocks();
-            let highest = blocks.entry(command.url.clone()).or_default();
-            *highest = block.max(*highest);
-        }
+    /// Reads or changes the blocks seen. A command makes several clients for one endpoint, and each
+    /// must know of the transactions that another has sent. A node's client keeps nothing.
+    fn seen<T>(&self, access: impl FnOnce(&mut Seen) -> T) -> T {
+        static SEEN: Mutex<BTreeMap<Url, Seen>> = Mutex::new(BTreeMap::new());
+        let Some(command) = &self.shared().command else { return access(&mut Seen::default()) };
+        let mut seen = SEEN.lock().unwrap_or_else(PoisonError::into_inner);
+        access(seen.entry(command.url.clone()).or_default())
     }
 
-    /// Returns the highest block of a receipt that a lagging node may still lack.
+    /// Notes the head at the start of a command, unless the command has already done so.
+    ///
+    /// # Errors
+    /// See [`request`](Self::request).
+    pub async fn note_start(&self) -> Result<(), L1Error> {
+        if self.start_block().is_none() {
+            self.start_at(self.latest_number().await?);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn start_at(&self, head: u64) {
+        self.seen(|seen| seen.start = Some(head));
+    }
+
+    pub(crate) fn start_block(&self) -> Option<u64> {
+        self.seen(|seen| seen.start)
+    }
+
+    /// Makes a command's later reads see the state of this block, or a newer one.
+    pub(crate) fn saw_receipt_in(&self, block: u64) {
+        self.seen(|seen| seen.receipt = seen.receipt.max(Some(block)));
+    }
+
     pub(crate) fn receipt_block(&self) -> Option<u64> {
-        receipt_blocks().get(&self.shared().command.as_ref()?.url).copied()
+        self.seen(|seen| seen.receipt)
     }
 
     /// Replaces `latest` in the parameters of a state read with the number of a block that has all
@@ -70,9 +95,7 @@ impl L1Client {
         let Some(tag) = list.find(|param| **param == "latest") else { return Ok(None) };
         let head = self.send::<_, U64>("eth_blockNumber", &()).await?.saturating_to::<u64>();
         if head > receipt_block.saturating_add(MAX_LAG_BLOCKS) {
-            let is_own =
-                |url: &Url| self.shared().command.as_ref().is_some_and(|it| it.url == *url);
-            receipt_blocks().retain(|url, block| !is_own(url) || *block > receipt_block);
+            self.seen(|seen| seen.receipt.take_if(|block| *block == receipt_block));
         }
         *tag = json!(U64::from(head.max(receipt_block)));
         Ok(Some(params))

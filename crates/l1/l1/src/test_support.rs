@@ -12,6 +12,7 @@
 mod beacon;
 mod liar;
 mod predeploys;
+pub mod unreliable;
 
 use std::{
     path::{Path, PathBuf},

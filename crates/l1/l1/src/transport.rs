@@ -75,6 +75,14 @@ impl Transport {
             let reason = error.map_or_else(status, |error| bounded(&error.message));
             return Err(TransportErrorKind::custom(RateLimit { reason, retry_after }));
         }
+        // A gateway may word its own failure as a JSON-RPC error. For logs that error can mean that
+        // the range is too large.
+        if let Some(error) = error.filter(|_| (502..=504).contains(&status.as_u16()))
+            && request.method_names().all(|method| method != "eth_getLogs")
+        {
+            let text = format!("HTTP status {}: {}", status.as_u16(), bounded(&error.message));
+            return Err(TransportErrorKind::custom_str(&text));
+        }
         match answer {
             // Providers send JSON-RPC errors with any HTTP status.
             Ok(answer) if status.is_success() || answer.is_error() => Ok(answer),
@@ -138,6 +146,8 @@ mod tests {
     async fn a_failure_tells_the_error_in_its_body_or_else_its_status() {
         let refusal = r#"{"jsonrpc":"2.0","id":0,"error":{"code":-32600,"message":"too wide"}}"#;
         assert!(ask(StatusCode::BAD_REQUEST, refusal).await.unwrap_err().contains("too wide"));
+        let error = ask(StatusCode::SERVICE_UNAVAILABLE, refusal).await.unwrap_err();
+        assert_eq!(error, "HTTP status 503: too wide");
         assert!(ask(StatusCode::BAD_GATEWAY, "<html>").await.unwrap_err().contains("502"));
     }
 }

@@ -25,7 +25,10 @@ pub async fn connect(url: &Url) -> Result<L1Client> {
     let http = for_rpc(url)?;
     let client = |chain_id| L1Client::for_command(http.clone(), url, chain_id, note);
     let served = client(ANY_CHAIN).provider().get_chain_id().await;
-    Ok(client(served.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?))
+    let client =
+        client(served.wrap_err_with(|| format!("the L1 endpoint {url} does not respond"))?);
+    client.note_start().await?;
+    Ok(client)
 }
 
 /// Creates a provider for an L1 or L2 endpoint of any chain.

@@ -193,7 +193,13 @@ impl TestCluster {
         let coordinator = self.coordinator()?;
         // Before the events: batches may be accepted meanwhile.
         let tip = coordinator.tip().call().await?.batchIndex;
-        let events = coordinator.BatchAccepted_filter().from_block(0).query().await?;
+        // anvil shows a block's state a moment before its logs.
+        let events = wait_until("the newest batch has an event", SETTLING, async || {
+            let events = coordinator.BatchAccepted_filter().from_block(0).query().await?;
+            let last = events.last().map_or(0, |(event, _)| event.batchIndex);
+            Ok((tip <= last).then_some(events))
+        })
+        .await?;
         let mut batches: Vec<PostedBatch> = Vec::new();
         let first = self.cluster().contract_heights().start;
         let escapes = coordinator.EscapeBatch_filter().from_block(0).query().await?;
@@ -219,8 +225,6 @@ impl TestCluster {
             );
             batches.push(batch);
         }
-        let last = batches.last().map_or(0, |last| last.index);
-        ensure!(tip <= last, "the tip was batch {tip}, the last event {last}");
         Ok(batches)
     }
 }

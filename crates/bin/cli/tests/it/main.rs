@@ -30,5 +30,4 @@ mod responses;
 mod safe;
 mod start_checks;
 mod status;
-mod unreliable;
 mod validator;

@@ -113,7 +113,7 @@ impl Chain {
 
     pub fn run(&self, line: &str) -> (bool, String, String) {
         let words: Vec<_> = line.split_whitespace().collect();
-        let output = crate::unreliable::run(&self.l1.anvil.url(), &words, |url| {
+        let output = ande_l1::test_support::unreliable::run(&self.l1.anvil.url(), &words, |url| {
             let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
             command.args(&words).current_dir(self.dir.path());
             command.env("CONSENSUS_RPC_URL", url).env_remove("ANDE_CONFIG");

@@ -2,15 +2,25 @@
 
 use std::process::Stdio;
 
-use alloy::providers::Provider as _;
+use alloy::{providers::Provider as _, rpc::types::TransactionRequest};
 use ande_contracts::AndeConsensus;
-use ande_l1::test_support::{TestL1, TestValidator, eventually};
+use ande_l1::test_support::{Liar, Lie, TestL1, TestValidator, eventually};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{Child, Command},
 };
 
 use crate::validator::{PLAN, key_file};
+
+/// Starts `ande validator update` for the first test validator.
+fn update(url: &str, l1: &TestL1, key: &str, endpoint: &str) -> Child {
+    let node = TestValidator::new(1, "").node.id().to_string();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
+    command.args(["validator", "update", "--l1-rpc", url, "--key", key, "--node-id", &node]);
+    command.args(["--consensus", &l1.consensus.to_string(), "--endpoint", endpoint]);
+    command.env_remove("ANDE_CONFIG").stdout(Stdio::null()).stderr(Stdio::piped());
+    command.kill_on_drop(true).spawn().unwrap()
+}
 
 /// Waits until a command says that it waits for a pending transaction.
 async fn until_it_waits(command: &mut Child) {
@@ -24,13 +34,7 @@ async fn a_pending_transaction_is_neither_repeated_nor_replaced() {
     let mine = TestValidator::new(1, "http://127.0.0.1:1");
     l1.register(&mine).await;
     let (key, address, bank) = (key_file(dir.path(), &mine), mine.key.address(), l1.bank());
-    let update = |endpoint: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
-        command.args(["validator", "update", "--l1-rpc", l1.anvil.url().as_str(), "--key", &key]);
-        command.args(["--consensus", &l1.consensus.to_string(), "--endpoint", endpoint]);
-        command.args(["--node-id", &mine.node.id().to_string()]).env_remove("ANDE_CONFIG");
-        command.stdout(Stdio::null()).stderr(Stdio::piped()).kill_on_drop(true).spawn().unwrap()
-    };
+    let update = |endpoint| update(l1.anvil.url().as_str(), &l1, &key, endpoint);
     for (first, second, transactions) in
         [("http://a:1", "http://a:1", 1), ("http://b:1", "http://c:1", 2)]
     {
@@ -46,9 +50,47 @@ async fn a_pending_transaction_is_neither_repeated_nor_replaced() {
         until_it_waits(&mut again).await;
         l1.mine(1).await;
         l1.automine(true).await;
-        assert!(again.wait_with_output().await.unwrap().status.success());
+        let output = again.wait_with_output().await.unwrap();
+        let notes = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.success(), first != second, "{notes}");
+        assert_eq!(notes.contains("has just made it"), first == second, "{notes}");
         assert_eq!(bank.get_transaction_count(address).await.unwrap(), nonce + transactions);
         let validator = AndeConsensus::new(l1.consensus, &bank).getValidator(1).call().await;
         assert_eq!(validator.unwrap().rpcEndpoint, second);
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_command_outbids_neither_a_cancellation_nor_an_empty_mempool() {
+    let (dir, l1) = (tempfile::tempdir().unwrap(), TestL1::start(PLAN).await);
+    let mine = TestValidator::new(1, "http://127.0.0.1:1");
+    l1.register(&mine).await;
+    let (key, address, wallet) =
+        (key_file(dir.path(), &mine), mine.key.address(), l1.provider(&mine.key));
+    let nonce = wallet.get_transaction_count(address).await.unwrap();
+    let error_of = async |command: Child| {
+        let output = command.wait_with_output().await.unwrap();
+        assert_eq!(output.status.code(), Some(1));
+        String::from_utf8(output.stderr).unwrap()
+    };
+
+    let full = Liar::start(l1.anvil.url()).await;
+    full.tell(Lie::Underpriced);
+    let error = error_of(update(full.url().as_str(), &l1, &key, "http://a:1")).await;
+    assert!(error.contains("too low for its own mempool"), "{error}");
+
+    l1.automine(false).await;
+    let mut command = update(l1.anvil.url().as_str(), &l1, &key, "http://a:1");
+    eventually("a transaction is pending", async || {
+        (wallet.get_transaction_count(address).pending().await.unwrap() > nonce).then_some(())
+    })
+    .await;
+    let cancel = TransactionRequest::default().to(address).nonce(nonce).gas_limit(21_000);
+    let cancel = cancel.max_fee_per_gas(10u128.pow(10)).max_priority_fee_per_gas(10u128.pow(9));
+    let _cancel = wallet.send_transaction(cancel).await.unwrap();
+    until_it_waits(&mut command).await;
+    l1.mine(1).await;
+    let error = error_of(command).await;
+    assert!(error.contains("has cancelled the call"), "{error}");
+    assert_eq!(wallet.get_transaction_count(address).pending().await.unwrap(), nonce + 1);
 }

@@ -20,7 +20,7 @@ pub const PLAN: Plan = Plan { rotation: 5, windows: 4, min_validators: 2 };
 /// Runs `ande`; what it printed on both outputs, and whether it was content.
 pub fn ande(l1: &TestL1, words: &[&str]) -> (bool, String, String) {
     let (group, rest) = words.split_first().unwrap();
-    let output = crate::unreliable::run(&l1.anvil.url(), words, |url| {
+    let output = ande_l1::test_support::unreliable::run(&l1.anvil.url(), words, |url| {
         let mut command = Command::new(env!("CARGO_BIN_EXE_ande"));
         command.arg(group).args(["--l1-rpc", url, "--consensus", &l1.consensus.to_string()]);
         command.args(rest).env_remove("ANDE_CONFIG").env_remove("ANDE_PASSWORD_FILE");

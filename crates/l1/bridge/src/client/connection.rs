@@ -44,8 +44,7 @@ impl BridgeClient {
     /// Checks that the gate names this L1 and the user's bridge. Also returns whether the user
     /// names a bridge.
     async fn connect(node: &Url, l1_rpc: &Url, trusted: &TrustedBridge) -> Result<(Self, bool)> {
-        let [l2, l1] =
-            [ande_client::provider::provider(node)?, ande_client::provider::provider(l1_rpc)?];
+        let l2 = ande_client::provider::provider(node)?;
         let code = l2.get_code_at(GATE).await;
         let code = code.wrap_err_with(|| {
             format!("the rollup node at {node} does not respond; check --node")
@@ -55,10 +54,8 @@ impl BridgeClient {
             "the chain at {node} has no bridge: its genesis has no gate contract"
         );
         let gate = AndeGateInstance::new(GATE, l2);
-        let got = l1.get_chain_id().await;
-        let got = got.wrap_err_with(|| {
-            format!("the L1 endpoint {l1_rpc} does not respond; check --l1-rpc")
-        })?;
+        let l1 = ande_client::provider::connect(l1_rpc).await.wrap_err("check --l1-rpc")?;
+        let (got, l1) = (l1.chain_id(), l1.provider().erased());
         let wanted = gate.otherChainId().call().await?;
         ensure!(got == wanted, "the bridge is on chain {wanted}, but --l1-rpc serves chain {got}");
         let bridge = gate.bridge().call().await?;

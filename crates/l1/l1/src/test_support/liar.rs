@@ -78,6 +78,8 @@ pub enum Lie {
     Unindexed,
     /// It rejects a transaction that may cost more than one ether, as geth and reth do.
     FeeCap,
+    /// It rejects every transaction as underpriced, as geth with a full mempool does.
+    Underpriced,
     /// It rejects request bodies above this many bytes, as nginx does.
     BodyLimit(usize),
 }
@@ -269,6 +271,9 @@ async fn refusal(shared: &Shared, lie: Lie, request: &Value) -> Option<(i64, Str
         }
         Lie::FeeCap if sent(request).as_ref().is_some_and(exceeds_fee_cap) => {
             Some((-32_000, "tx fee exceeds the configured cap (1.00 ether)".to_owned()))
+        }
+        Lie::Underpriced if method == "eth_sendRawTransaction" => {
+            Some((-32_000, "transaction underpriced".to_owned()))
         }
         Lie::Throttled => Some((429, "Too Many Requests".to_owned())),
         _ => None,

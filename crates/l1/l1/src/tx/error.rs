@@ -70,6 +70,19 @@ pub enum TxError {
         /// The nonce of the pending transaction.
         nonce: u64,
     },
+    /// An interrupted run of a command may have made its call.
+    #[error(
+        "this call was not sent, because {hash} has just made it in block {block}; run the command again only if it has further steps, or if you want a second call"
+    )]
+    Repeated {
+        /// The earlier transaction.
+        hash: B256,
+        /// The block of that transaction.
+        block: u64,
+    },
+    /// The user has cancelled a command's transaction with an empty one.
+    #[error("the empty transaction {0} has cancelled the call")]
+    Cancelled(B256),
     /// A transaction that an earlier run saw in a block is gone.
     #[error("a reorg has removed the transaction with nonce {nonce}")]
     NonceGap {

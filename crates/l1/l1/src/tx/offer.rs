@@ -28,8 +28,10 @@ const STALE_HEAD_SECS: u64 = 60;
 pub(super) enum Cause {
     /// The transaction was not mined in time.
     Late,
-    /// The endpoints rejected the transaction as underpriced.
+    /// The endpoints rejected the transaction as underpriced, and may have a rival for its nonce.
     Underpriced,
+    /// The same, but no mempool has a transaction with its nonce, so there is nothing to outbid.
+    BelowMinimum,
 }
 
 impl TxManager {
@@ -206,6 +208,12 @@ impl TxManager {
         );
         let outgoing = Outgoing { hash, raw: &row.raw, is_repeated: false };
         let answer = self.inner.client.broadcast(outgoing).await;
+        // The user of an interrupted command needs the hash. Other chains include it at once.
+        if self.inner.config.confirmations > 1
+            && matches!(answer, Broadcast::Accepted | Broadcast::Unclear(_))
+        {
+            self.inner.client.report(&format!("sent {hash}"));
+        }
         let needed = matches!(answer, Broadcast::InsufficientFunds(_)).then(|| draft.max_cost());
         self.inner.unaffordable.send_if_modified(|last| std::mem::replace(last, needed) != needed);
         self.note(&mut row, &answer).await?;
@@ -293,7 +301,18 @@ impl TxManager {
         }
         let policy = &self.inner.config.fees;
         let asked = asked_tip(&self.inner.client).await?.min(policy.max_fee / 2);
-        let mut fees = suggested.with_tip(asked).replacing(old);
+        let mut fees = suggested.with_tip(asked);
+        if cause != Cause::BelowMinimum {
+            fees = fees.replacing(old);
+        } else if old.cover(fees) {
+            let reason = "the fees that the endpoint suggests are too low for its own mempool; try \
+                          again later, or use another endpoint";
+            return if self.is_for_command() {
+                Err(TxError::Refused(reason.into()))
+            } else {
+                Ok(())
+            };
+        }
         if cause == Cause::Underpriced && slot.len() > 1 {
             // The usual increase was not enough for a replacement.
             fees = fees.outbidding(old, base_fee(&self.inner.client.latest_block().await?));

@@ -13,7 +13,7 @@ use super::{
     FeePolicy, Fees, Recorder, TxConfig, TxError, TxKey, TxManager, TxRequest, draft::Draft,
     fees::asked_tip, journal::Journal, watch::Watch,
 };
-use crate::{L1Block, L1Client, L1Error, MinedTransaction};
+use crate::{L1Block, L1Client, L1Error, unless_refused};
 
 /// The journal purpose of every transaction of a command.
 const PURPOSE: &str = "command";
@@ -30,14 +30,6 @@ pub struct Terms {
     pub fees: Option<Fees>,
 }
 
-/// The state of a key once the transactions that were pending at the start are mined.
-enum Turn {
-    /// One of them made the requested call.
-    Done(Box<TransactionReceipt>),
-    /// This nonce is the next.
-    Free(u64),
-}
-
 impl TxManager {
     /// Creates the manager of a command, which keeps its journal in memory.
     #[must_use]
@@ -51,12 +43,11 @@ impl TxManager {
         Self::with_journal(client, Journal::InMemory(Default::default(), record), key, config)
     }
 
-    /// Sends a call and waits for its confirmations. If a transaction that is already pending makes
-    /// the same call, this returns the receipt of that transaction instead.
+    /// Sends a call and waits for its confirmations.
     ///
     /// # Errors
-    /// After [`TxError::Unconfirmed`] the call may still take effect. After any other error, no
-    /// mempool has it.
+    /// [`TxError::Repeated`] if an interrupted run has made the call. After [`TxError::Unconfirmed`]
+    /// the call may still take effect. After any other error, no mempool has it.
     pub async fn send_once(
         &self,
         request: &TxRequest,
@@ -68,18 +59,20 @@ impl TxManager {
         }
         let (start, mut attempts) = (self.client().latest_block().await?, 0);
         loop {
-            let result = match self.wait_for_turn(Some(request), deadline()).await? {
-                Turn::Done(receipt) => Ok(*receipt),
-                Turn::Free(nonce) => self.send_with(nonce, request, terms, deadline()).await,
-            };
+            let nonce = self.wait_for_turn(Some(request), deadline()).await?;
             attempts += 1;
-            match result {
+            match self.send_with(nonce, request, terms, deadline()).await {
                 Err(TxError::ForeignTransaction { .. }) if attempts < MAX_NONCES => {
                     self.client().report("another transaction took the nonce; signing again");
                 }
                 // A lagging node gave an old nonce, with which the user made the same call before.
                 Ok(receipt) if attempts < MAX_NONCES && self.precedes(&receipt, &start).await => {}
-                result => return result,
+                Ok(receipt) => {
+                    let depth = self.inner.config.confirmations.saturating_sub(1);
+                    self.client().start_at(receipt.block_number.unwrap_or_default() + depth);
+                    return Ok(receipt);
+                }
+                Err(error) => return Err(error),
             }
         }
     }
@@ -104,9 +97,6 @@ impl TxManager {
             None => self.first_fees(gas, false).await?,
         };
         let row = self.journal_and_offer(PURPOSE, &Draft::new(request, nonce, gas, fees)).await?;
-        if self.inner.config.confirmations > 1 {
-            self.client().report(&format!("sent {}", row.hash));
-        }
         let (address, mut slot) = (self.address(), vec![row]);
         let watch = Watch::of_command(&slot, terms.nonce.is_none());
         let error = match self.watch(&mut slot, Some((PURPOSE, request)), watch, deadline).await {
@@ -117,6 +107,8 @@ impl TxManager {
         let reason = match error {
             // The watch passes these on only if no mempool has a transaction of the slot.
             TxError::ForeignTransaction { .. }
+            | TxError::Cancelled(_)
+            | TxError::Repeated { .. }
             | TxError::Refused(_)
             | TxError::InsufficientFunds { .. } => return Err(error),
             TxError::Timeout { seconds, .. } => format!("it is not confirmed after {seconds} s"),
@@ -127,7 +119,7 @@ impl TxManager {
         Err(TxError::Unconfirmed { hash, nonce, reason })
     }
 
-    /// Waits until the key's pending transactions are confirmed.
+    /// Waits until the key's pending transactions are mined.
     ///
     /// # Errors
     /// [`TxError::Blocked`] if one stays pending, or a failed request.
@@ -135,25 +127,26 @@ impl TxManager {
         self.wait_for_turn(None, Instant::now() + self.inner.config.send_timeout).await.map(drop)
     }
 
-    /// Waits for the key's pending transactions, one of which may be that of an interrupted run.
+    /// Waits for the key's pending transactions, and returns the next nonce. Fails if one that was
+    /// unconfirmed when the command started resembles the request, because that transaction may be
+    /// from an interrupted run.
     async fn wait_for_turn(
         &self,
         request: Option<&TxRequest>,
         deadline: Instant,
-    ) -> Result<Turn, TxError> {
+    ) -> Result<u64, TxError> {
         let (client, address) = (self.client(), self.address());
-        // In this order, a transaction that is mined between the two requests is still examined.
-        let first = client.mined_nonce(address).await?;
-        let end = client.pending_nonce(address).await?;
+        // In this order, a transaction that is mined between the requests is still examined.
+        let mined = client.mined_nonce(address).await?;
+        let first = self.nonce_at_start().await?.unwrap_or(mined);
+        let end = client.pending_nonce(address).await?.max(mined).max(first);
         for nonce in first..end {
             let blocked = || TxError::Blocked { address, nonce };
             let holder = loop {
-                match self.confirmed_holder(nonce).await {
+                match self.holder(nonce).await {
                     Ok(Some(holder)) => break holder,
                     // The mempool has dropped it. With the same nonce, only one can take effect.
-                    Ok(None) if client.pending_nonce(address).await? <= nonce => {
-                        return Ok(Turn::Free(nonce));
-                    }
+                    Ok(None) if client.pending_nonce(address).await? <= nonce => return Ok(nonce),
                     Ok(None) => client.report(&format!("waiting, because {}", blocked())),
                     Err(error) if error.is_transient() => {}
                     Err(error) => return Err(error.into()),
@@ -163,30 +156,22 @@ impl TxManager {
                 }
                 tokio::time::sleep(self.poll_interval()).await;
             };
-            if request.is_some_and(|request| request.is_made_by(&holder)) {
-                return Ok(Turn::Done(Box::new(self.receipt_of(&holder, nonce, deadline).await?)));
+            if request.is_some_and(|request| request.resembles(&holder))
+                && client.result_of(&holder).await?.is_success
+            {
+                return Err(TxError::Repeated { hash: holder.hash, block: holder.block() });
             }
         }
         // Transactions that have arrived since then are not from an earlier run.
-        let next = if end > first { client.pending_nonce(address).await? } else { end };
-        Ok(Turn::Free(next.max(end).max(first)))
+        Ok(if end > first { client.pending_nonce(address).await?.max(end) } else { end })
     }
 
-    /// Waits for the receipt of a transaction in a block, which an endpoint may serve late.
-    async fn receipt_of(
-        &self,
-        mined: &MinedTransaction,
-        nonce: u64,
-        deadline: Instant,
-    ) -> Result<TransactionReceipt, TxError> {
-        while Instant::now() < deadline {
-            if let Ok(Some(receipt)) = self.client().receipt(mined.hash).await {
-                return Ok(receipt);
-            }
-            tokio::time::sleep(self.poll_interval()).await;
-        }
-        let reason = "the endpoint has no receipt for it".to_owned();
-        Err(TxError::Unconfirmed { hash: mined.hash, nonce, reason })
+    /// Returns the key's first nonce that was not confirmed when the command started. An endpoint
+    /// that is no archive node may have dropped that state during a long wait.
+    async fn nonce_at_start(&self) -> Result<Option<u64>, L1Error> {
+        let Some(head) = self.client().start_block() else { return Ok(None) };
+        let confirmed = (head + 1).saturating_sub(self.inner.config.confirmations);
+        unless_refused(self.client().nonce_at(self.address(), confirmed).await)
     }
 
     /// Waits until all nonces below `nonce` are used. Sends this manager's earlier transactions

@@ -38,10 +38,10 @@ impl TxRequest {
         Self { to: TxKind::Call(to), input, value: U256::ZERO, gas_limit: None, blobs: None }
     }
 
-    /// Whether a transaction makes this call. A call with blobs is never recognized.
-    pub(super) fn is_made_by(&self, mined: &MinedTransaction) -> bool {
-        (mined.to, mined.value, &mined.input) == (self.to.into_to(), self.value, &self.input)
-            && self.blobs.is_none()
+    /// Whether a transaction makes this call, perhaps with another value: the value of a deposit
+    /// includes a fee that changes. A call with blobs is never recognized.
+    pub(super) fn resembles(&self, mined: &MinedTransaction) -> bool {
+        (mined.to, &mined.input) == (self.to.into_to(), &self.input) && self.blobs.is_none()
     }
 }
 

@@ -111,7 +111,7 @@ impl TxManager {
             self.client().report(&text);
         }
         match Box::pin(self.settle(slot, None, deadline)).await {
-            Ok(_) | Err(TxError::ForeignTransaction { .. }) => Ok(true),
+            Ok(_) | Err(TxError::ForeignTransaction { .. } | TxError::Cancelled(_)) => Ok(true),
             Err(error) => Err(error),
         }
     }
@@ -207,15 +207,27 @@ impl TxManager {
         } else {
             return Ok(());
         };
-        if watch.remedy == Remedy::BumpOwn
-            && self.client().pending_nonce(self.address()).await? > nonce
-            && !self.is_known(slot).await
-        {
+        let is_occupied = self.client().pending_nonce(self.address()).await? > nonce;
+        if watch.remedy == Remedy::BumpOwn && is_occupied && !self.is_in_pool(slot).await? {
             let blocked = TxError::Blocked { address: self.address(), nonce };
             self.client().report(&format!("waiting, because {blocked}"));
             return Ok(());
         }
-        self.bump(slot, cause).await
+        let was_accepted = slot.iter().any(|row| row.state != L1TxState::Prepared);
+        let is_alone = cause == Cause::Underpriced && !is_occupied && !was_accepted;
+        self.bump(slot, if is_alone { Cause::BelowMinimum } else { cause }).await
+    }
+
+    /// Whether the mempool holds a transaction of the slot now. A private mempool shows none, but
+    /// accepts the newest one again.
+    async fn is_in_pool(&self, slot: &Slot) -> Result<bool, TxError> {
+        for row in slot {
+            if self.client().transaction(row.hash).await?.is_some() {
+                return Ok(true);
+            }
+        }
+        let Some(last) = slot.last() else { return Ok(false) };
+        Ok(self.offer(last).await? == Broadcast::Accepted)
     }
 
     /// Sends the newest transaction of a slot again. Returns the reason to replace it, if any.
@@ -265,39 +277,42 @@ impl TxManager {
         slot: &Slot,
         wanted: Wanted<'_>,
     ) -> Result<Progress, TxError> {
-        let holder = self.confirmed_holder(nonce).await?;
+        let (client, address) = (self.client(), self.address());
         // An endpoint can serve a block before its receipts.
-        let Some(holder) = holder.filter(|it| slot.iter().all(|row| row.hash != it.hash)) else {
+        let holder =
+            self.holder(nonce).await?.filter(|it| slot.iter().all(|row| row.hash != it.hash));
+        let Some(holder) = holder else { return Ok(Progress::Open) };
+        let (hash, block, depth) = (holder.hash, holder.block(), self.inner.config.confirmations);
+        if !client.is_confirmed(block, holder.block_hash, depth).await? {
             return Ok(Progress::Open);
-        };
-        // A wallet or an earlier run may have sent the same call with other fees.
-        let mut receipt = None;
-        if wanted.is_some_and(|(_, request)| request.is_made_by(&holder)) {
-            let Some(found) = self.client().receipt(holder.hash).await? else {
-                return Ok(Progress::Open);
-            };
-            receipt = Some(Box::new(found));
         }
+        let outcome = match wanted.map(|(_, request)| request).filter(|it| it.resembles(&holder)) {
+            // A wallet or an earlier run has sent the same call with other fees.
+            Some(request) if request.value == holder.value => match client.receipt(hash).await? {
+                Some(receipt) => Ok(Progress::Settled(Some(Box::new(receipt)))),
+                None => return Ok(Progress::Open),
+            },
+            Some(_) if self.is_for_command() => Err(TxError::Repeated { hash, block }),
+            _ if self.is_for_command() && holder.to == Some(address) && holder.input.is_empty() => {
+                Err(TxError::Cancelled(hash))
+            }
+            _ => Err(TxError::ForeignTransaction { address, nonce }),
+        };
         for row in slot {
             self.inner.journal.set_state(row.id, L1TxState::Dropped).await?;
         }
-        let foreign = TxError::ForeignTransaction { address: self.address(), nonce };
-        receipt.map(|it| Progress::Settled(Some(it))).ok_or(foreign)
+        outcome
     }
 
-    /// Returns the transaction that has used a nonce, once it has enough confirmations.
-    pub(super) async fn confirmed_holder(
-        &self,
-        nonce: u64,
-    ) -> Result<Option<MinedTransaction>, L1Error> {
+    /// Returns the transaction that has used a nonce, if a block has one.
+    pub(super) async fn holder(&self, nonce: u64) -> Result<Option<MinedTransaction>, L1Error> {
         let (client, address) = (self.client(), self.address());
         if client.mined_nonce(address).await? <= nonce {
             return Ok(None);
         }
         let holder = client.transaction_with_nonce(address, nonce).await?;
         client.saw_receipt_in(holder.block());
-        let depth = self.inner.config.confirmations;
-        Ok(client.is_confirmed(holder.block(), holder.block_hash, depth).await?.then_some(holder))
+        Ok(Some(holder))
     }
 
     async fn finish(

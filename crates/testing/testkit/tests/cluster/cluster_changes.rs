@@ -34,8 +34,9 @@ pub(crate) async fn change(
     command.arg("--config").arg(cluster.cluster().nodes()[at].config_file());
     command.arg("--pay-with").arg(payer);
     let output = tokio::task::spawn_blocking(move || command.output()).await??;
-    let said = String::from_utf8([output.stdout, output.stderr].concat())?;
-    Ok((output.status.success(), said))
+    let is_done = output.status.success();
+    let said = if is_done { output.stdout } else { [output.stdout, output.stderr].concat() };
+    Ok((is_done, String::from_utf8(said)?))
 }
 
 /// A change that the chain takes; the first height that it counts for.

@@ -2,11 +2,10 @@
 
 use alloy::primitives::U128;
 use ande_client::amount::wei;
-use ande_l1::test_support::{Liar, Lie};
+use ande_l1::test_support::{Liar, Lie, unreliable};
 use serde_json::{Value, json};
 
 use super::{L1, STEPS, Team, assert_contains};
-use crate::unreliable;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_launch_survives_an_unreliable_endpoint_and_is_verified_without_an_index() {

@@ -64,7 +64,7 @@ impl Team {
     fn upgrade(&self, l1: &L1, flags: &[&str]) -> Value {
         let words = [&["upgrade", "--network", "network.json", "--json"], flags].concat();
         let command = |url: &str| self.command(&[&words[..], &["--l1-rpc", url]].concat());
-        let output = crate::unreliable::run(&l1.anvil.url(), &words, command);
+        let output = ande_l1::test_support::unreliable::run(&l1.anvil.url(), &words, command);
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         serde_json::from_slice(&output.stdout).unwrap()
     }

@@ -10,6 +10,7 @@ mod invented;
 mod repair;
 pub(crate) mod round_trip;
 mod tutorial;
+mod unreliable;
 mod without_gate;
 
 use alloy::{
