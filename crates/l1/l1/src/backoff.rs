@@ -1,11 +1,14 @@
-//! Exponential backoff for commands that must outlast a provider's rate limit.
+//! Exponential backoff for requests that a provider rate limits.
 
 use std::time::Duration;
 
 const INITIAL_DELAY: Duration = Duration::from_millis(500);
 const MAX_DELAY: Duration = Duration::from_secs(8);
-/// The default total delay after which the request fails.
-const MAX_WAIT: Duration = Duration::from_mins(3);
+/// The total delay after which a command's request fails.
+pub(crate) const LONG_WAIT: Duration = Duration::from_mins(3);
+/// The same for a node or a check, which must report an endpoint whose quota is used up. This is
+/// enough for a limit per second.
+pub(crate) const SHORT_WAIT: Duration = Duration::from_secs(5);
 
 /// The delays between consecutive requests that were rate limited.
 #[derive(Clone, Copy, Debug)]
@@ -14,21 +17,10 @@ pub(crate) struct Backoff {
     limit: Duration,
 }
 
-impl Default for Backoff {
-    fn default() -> Self {
-        Self::within(MAX_WAIT)
-    }
-}
-
 impl Backoff {
     /// Creates a backoff that gives up once its delays add up to `limit`.
     pub(crate) const fn within(limit: Duration) -> Self {
         Self { waited: Duration::ZERO, limit }
-    }
-
-    /// Starts again after a request that was not rate limited.
-    pub(crate) const fn reset(&mut self) {
-        self.waited = Duration::ZERO;
     }
 
     /// Returns the delay before the next request, or `None` to give up. `retry_after` is the delay
@@ -47,12 +39,12 @@ mod tests {
 
     #[test]
     fn delays_grow_honor_the_server_and_end() {
-        let mut backoff = Backoff::default();
+        let mut backoff = Backoff::within(LONG_WAIT);
         let delays: Vec<_> = std::iter::from_fn(|| backoff.next_delay(Duration::ZERO)).collect();
         assert_eq!((delays[0], delays[9]), (INITIAL_DELAY, MAX_DELAY));
-        assert_eq!(delays.iter().sum::<Duration>(), MAX_WAIT);
-        let first = |retry_after| Backoff::default().next_delay(retry_after);
+        assert_eq!(delays.iter().sum::<Duration>(), LONG_WAIT);
+        let first = |retry_after| Backoff::within(LONG_WAIT).next_delay(retry_after);
         assert_eq!(first(Duration::from_secs(30)), Some(Duration::from_secs(30)));
-        assert_eq!(first(Duration::MAX), Some(MAX_WAIT));
+        assert_eq!(first(Duration::MAX), Some(LONG_WAIT));
     }
 }

@@ -105,7 +105,9 @@ impl Endpoints {
         let (params, upload) = ((raw.clone(),), self.upload_time(bytes));
         let send =
             || endpoint.ask_large(self.chain_id(), "eth_sendRawTransaction", &params, upload);
-        let sent: Result<B256, _> = self.retrying(send).await;
+        // A node has other endpoints, and rebroadcasts anyway.
+        let sent: Result<B256, _> =
+            if self.is_patient() { self.retrying(send).await } else { send().await };
         let error = match sent {
             Ok(_) => {
                 endpoint.set_rejection(hash, None);

@@ -16,7 +16,6 @@ use url::Url;
 
 use crate::{
     L1Block, L1Error,
-    backoff::Backoff,
     endpoint::{Answer, EndpointStatus, Params, bounded},
     endpoints::Endpoints,
 };
@@ -74,21 +73,10 @@ impl L1Client {
     }
 
     /// Makes this client, its clones and their [`BlobSource`](crate::BlobSource)s retry a rate
-    /// limited read for up to three minutes, and a lost one a few times. For commands that a failed
+    /// limited read for three minutes instead of five seconds, and a lost one a few times. For commands that a failed
     /// read would abort.
     pub fn wait_out_rate_limits(&self) {
-        *self.endpoints.backoff() = Some(Backoff::default());
-    }
-
-    /// Like [`new`](Self::new), but waits out a rate limit for as long as for a response. This is for
-    /// checks, which must neither mistake a provider's free plan for a fault nor hang.
-    ///
-    /// # Errors
-    /// [`L1Error::NoEndpoint`] without a URL.
-    pub fn for_checks(urls: &[Url], chain_id: u64, timeout: Duration) -> Result<Self, L1Error> {
-        let client = Self::new(urls, chain_id, timeout)?;
-        *client.endpoints.backoff() = Some(Backoff::within(timeout));
-        Ok(client)
+        self.endpoints.make_patient();
     }
 
     pub(crate) fn shared(&self) -> &Endpoints {

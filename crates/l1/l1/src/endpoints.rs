@@ -3,8 +3,8 @@
 use std::{
     collections::HashSet,
     sync::{
-        Mutex, MutexGuard, PoisonError,
-        atomic::{AtomicUsize, Ordering},
+        Mutex, PoisonError,
+        atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
 };
@@ -18,7 +18,7 @@ use url::Url;
 
 use crate::{
     L1Error,
-    backoff::Backoff,
+    backoff::{Backoff, LONG_WAIT, SHORT_WAIT},
     endpoint::{
         Answer, Endpoint, EndpointStatus, Params, Standing, is_dropped, is_silent, is_throttled,
     },
@@ -48,8 +48,10 @@ pub(crate) struct Endpoints {
     list: Vec<Endpoint>,
     current: AtomicUsize,
     chain_id: u64,
-    /// `None` if a request fails at a rate limit without waiting.
-    backoff: Mutex<Option<Backoff>>,
+    /// Whether requests wait long for a rate limit, and are repeated if they get lost.
+    is_patient: AtomicBool,
+    /// Set once a request has waited in vain, so that later ones fail at once until the limit ends.
+    is_exhausted: AtomicBool,
     pub(crate) command: Option<Command>,
 }
 
@@ -59,8 +61,8 @@ impl Endpoints {
             return Err(L1Error::NoEndpoint);
         }
         let list = urls.iter().map(|url| Endpoint::new(url, timeout)).collect::<Result<_, _>>()?;
-        let (current, backoff) = Default::default();
-        Ok(Self { list, current, chain_id, backoff, command: None })
+        let (current, is_patient, is_exhausted) = Default::default();
+        Ok(Self { list, current, chain_id, is_patient, is_exhausted, command: None })
     }
 
     pub(crate) fn for_command(
@@ -73,7 +75,8 @@ impl Endpoints {
             list: vec![Endpoint::with_http(http, url, RPC_ANSWER)],
             current: AtomicUsize::new(0),
             chain_id,
-            backoff: Mutex::new(Some(Backoff::default())),
+            is_patient: AtomicBool::new(true),
+            is_exhausted: AtomicBool::new(false),
             command: Some(Command { url: url.clone(), report, reported: Mutex::default() }),
         }
     }
@@ -96,35 +99,43 @@ impl Endpoints {
         transfer_time(bytes.saturating_mul(self.list.len()))
     }
 
-    pub(crate) fn backoff(&self) -> MutexGuard<'_, Option<Backoff>> {
-        self.backoff.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn make_patient(&self) {
+        self.is_patient.store(true, Ordering::Relaxed);
+        self.is_exhausted.store(false, Ordering::Relaxed);
     }
 
-    /// Repeats a request that was rate limited or lost, if the client is set to wait.
+    pub(crate) fn is_patient(&self) -> bool {
+        self.is_patient.load(Ordering::Relaxed)
+    }
+
+    /// Repeats a request that was rate limited. A patient client also repeats one that was lost.
     pub(crate) async fn retrying<R, F>(&self, request: impl Fn() -> F) -> Result<R, L1Error>
     where
         F: Future<Output = Result<R, L1Error>>,
     {
+        let mut backoff = Backoff::within(if self.is_patient() { LONG_WAIT } else { SHORT_WAIT });
         let mut dropped = 0;
         loop {
             let response = request().await;
-            let delay = self.backoff().as_mut().and_then(|backoff| match &response {
-                Err(error) if is_throttled(error) => {
+            let is_limited = response.as_ref().is_err_and(is_throttled);
+            let delay = match &response {
+                _ if is_limited && !self.is_exhausted.load(Ordering::Relaxed) => {
                     self.report("waiting, because the endpoint limits the request rate");
                     let asked =
                         self.list.iter().map(|it| std::mem::take(&mut it.memory().retry_after));
                     backoff.next_delay(asked.max().unwrap_or_default())
                 }
-                Err(error) if is_dropped(error) && dropped < MAX_DROPPED_RETRIES => {
+                Err(error) if is_dropped(error) && self.is_patient() => {
                     dropped += 1;
-                    Some(FIRST_RETRY_DELAY * (1 << (dropped - 1)))
+                    (dropped <= MAX_DROPPED_RETRIES)
+                        .then(|| FIRST_RETRY_DELAY * (1 << (dropped - 1)))
                 }
-                _ => {
-                    backoff.reset();
-                    None
-                }
-            });
-            let Some(delay) = delay else { return response };
+                _ => None,
+            };
+            let Some(delay) = delay else {
+                self.is_exhausted.store(is_limited, Ordering::Relaxed);
+                return response;
+            };
             tokio::time::sleep(delay).await;
         }
     }

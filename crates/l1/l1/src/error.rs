@@ -94,7 +94,7 @@ pub enum L1Error {
     #[error("blobs cannot be read: {0}")]
     Blobs(String),
     /// The endpoint does not know the requested block.
-    #[error("L1 does not know block {0}")]
+    #[error("L1 does not know block {0}; the endpoint may lag, so try again")]
     UnknownBlock(String),
     /// A block that counted as final was reorged out.
     #[error(

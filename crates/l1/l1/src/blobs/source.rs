@@ -13,7 +13,11 @@ use super::{
     beacon::{Beacon, Failure, MAX_BLOBS_BYTES, SlotClock},
     bundle::BlobBundle,
 };
-use crate::{L1Client, L1Error, backoff::Backoff, transport::transfer_time};
+use crate::{
+    L1Client, L1Error,
+    backoff::{Backoff, LONG_WAIT},
+    transport::transfer_time,
+};
 
 /// Fetches the blobs of mined transactions and verifies them against the versioned hashes. Beacon
 /// nodes keep blobs for about 18 days. Older blobs need an archive.
@@ -72,7 +76,7 @@ impl BlobSource {
             .block(BlockNumberOrTag::Number(block))
             .await?
             .ok_or_else(|| L1Error::UnknownBlock(block.to_string()))?;
-        let mut backoff = self.client.shared().backoff().map(|_| Backoff::default());
+        let mut backoff = self.client.shared().is_patient().then(|| Backoff::within(LONG_WAIT));
         loop {
             let mut failures = Vec::new();
             for beacon in self.beacons.iter() {

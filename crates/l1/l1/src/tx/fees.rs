@@ -130,12 +130,6 @@ impl Fees {
         Ok(Self { tip, cap: cap_for(base, tip, limit), blob_cap })
     }
 
-    /// Raises the tip to at least `tip`, and the fee cap by as much.
-    pub(super) fn with_tip(self, tip: u128) -> Self {
-        let more = tip.saturating_sub(self.tip);
-        Self { tip: self.tip + more, cap: self.cap.saturating_add(more), ..self }
-    }
-
     /// Fees that replace a transaction with fees `old`: pools ask for at least a tenth more of
     /// everything, rounded up, and for twice as much when there are blobs.
     #[must_use]

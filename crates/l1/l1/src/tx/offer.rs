@@ -9,7 +9,7 @@ use ande_util::{clock::now_ms, failpoint::failpoint};
 use tracing::{info, warn};
 
 use super::{
-    Fees, TxError, TxManager, TxRequest,
+    FeePolicy, Fees, TxError, TxManager, TxRequest,
     draft::{Draft, same_call},
     fees::{asked_tip, base_fee, calldata_floor},
     manager::Slot,
@@ -100,6 +100,13 @@ impl TxManager {
 
     pub(super) async fn suggested(&self, gas: u64, with_blobs: bool) -> Result<Fees, L1Error> {
         Fees::suggested(&self.inner.client, &self.inner.config.fees, gas, with_blobs).await
+    }
+
+    /// Like [`suggested`](Self::suggested), with at least the tip that the endpoint asks for.
+    pub(super) async fn asked(&self, gas: u64, with_blobs: bool) -> Result<Fees, L1Error> {
+        let (client, policy) = (&self.inner.client, self.inner.config.fees);
+        let min_tip = asked_tip(client).await?.min(policy.max_fee / 2).max(policy.min_tip);
+        Fees::suggested(client, &FeePolicy { min_tip, ..policy }, gas, with_blobs).await
     }
 
     /// Returns the fees of a transaction that replaces no other, if the policy allows them.
@@ -300,8 +307,7 @@ impl TxManager {
             return Ok(());
         }
         let policy = &self.inner.config.fees;
-        let asked = asked_tip(&self.inner.client).await?.min(policy.max_fee / 2);
-        let mut fees = suggested.with_tip(asked);
+        let mut fees = self.asked(draft.gas, draft.blobs.is_some()).await?;
         if cause != Cause::BelowMinimum {
             fees = fees.replacing(old);
         } else if old.cover(fees) {

@@ -11,7 +11,7 @@ use ande_store::L1TxState;
 
 use super::{
     FeePolicy, Fees, Recorder, TxConfig, TxError, TxKey, TxManager, TxRequest, draft::Draft,
-    fees::asked_tip, journal::Journal, watch::Watch,
+    journal::Journal, watch::Watch,
 };
 use crate::{L1Block, L1Client, L1Error, unless_refused};
 
@@ -202,7 +202,7 @@ impl TxManager {
     /// # Errors
     /// A request fails.
     pub async fn spendable(&self, gas: u64) -> Result<(U256, Fees), L1Error> {
-        let fees = self.suggested(gas, false).await?.with_tip(asked_tip(self.client()).await?);
+        let fees = self.asked(gas, false).await?;
         let balance = self.client().balance(self.address()).await?;
         Ok((balance.saturating_sub(U256::from(gas) * U256::from(fees.cap)), fees))
     }

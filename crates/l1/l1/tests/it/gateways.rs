@@ -220,12 +220,13 @@ async fn the_spare_gas_covers_a_launch_under_amsterdam() {
 }
 
 #[tokio::test]
-async fn reads_wait_out_a_rate_limit_only_when_told_to() {
+async fn reads_wait_briefly_for_a_rate_limit_and_long_when_told_to() {
     let setup = Setup::new().await;
     let provider = Liar::start(setup.l1.anvil.url()).await;
     let client = client(&[provider.url()], TIMEOUT).by_majority();
     provider.tell(Lie::Gateway);
     assert!(client.latest_block().await.is_err());
+    assert!(provider.asked() > 2, "the request is repeated");
     client.wait_out_rate_limits();
     let enough = provider.asked() + 6;
     let lift = async {

@@ -42,6 +42,13 @@ pub async fn consensus_of(sponsor: &AndeSponsorInstance<DynProvider>) -> Result<
 }
 
 impl L1 {
+    /// Checks that a proof is for this chain.
+    pub fn check_chain(&self, proof: &DelayProof) -> Result<(), ProofError> {
+        let (l1_chain_id, consensus) = (proof.l1_chain_id, proof.consensus);
+        let is_own = Domain::new(l1_chain_id, consensus, self.domain.l2_chain_id()) == self.domain;
+        if is_own { Ok(()) } else { Err(ProofError::OtherChain { l1_chain_id, consensus }) }
+    }
+
     /// Returns the header of the latest L1 block.
     pub(super) async fn latest(&self) -> Result<Header> {
         let latest = self.deployment.consensus.provider().get_block(BlockId::latest()).await?;
@@ -102,10 +109,9 @@ impl Sponsor {
 
     /// Verifies a proof locally. The outer error means that L1 cannot be read.
     pub async fn verify(&self, proof: &DelayProof) -> Result<Result<Delay, ProofError>> {
-        let (l1_chain_id, consensus) = (proof.l1_chain_id, proof.consensus);
         // This chain may not have the epoch of another chain's proof.
-        if Domain::new(l1_chain_id, consensus, self.l1.domain.l2_chain_id()) != self.l1.domain {
-            return Ok(Err(ProofError::OtherChain { l1_chain_id, consensus }));
+        if let Err(error) = self.l1.check_chain(proof) {
+            return Ok(Err(error));
         }
         let Ok(block) = proof.block() else { return Ok(Err(ProofError::BadBlock)) };
         let facts = self.facts(block.epoch).await;

@@ -40,7 +40,7 @@ async fn examine(
     findings: &mut Findings,
 ) -> Result<(), L1Error> {
     let (l1, at) = (&config.l1, BlockId::latest());
-    let client = L1Client::for_checks(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
+    let client = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
     let view = BridgeView::read(&client, bridge, None, at).await?;
     if view.guard.is_none() {
         findings.warning(

@@ -135,7 +135,7 @@ async fn clocks(http: &reqwest::Client, config: &NodeConfig, url: &Url, findings
 }
 
 fn client(config: &NodeConfig, url: &Url) -> Result<L1Client, L1Error> {
-    L1Client::for_checks(std::slice::from_ref(url), config.l1.chain_id, config.l1.timeout)
+    L1Client::new(std::slice::from_ref(url), config.l1.chain_id, config.l1.timeout)
 }
 
 /// Checks the registration of the configured validator key.
@@ -236,8 +236,7 @@ async fn registered(
     signer: Address,
     findings: &mut Findings,
 ) -> Option<AndeConsensus::ValidatorView> {
-    let client =
-        L1Client::for_checks(&config.l1.rpc_urls, config.l1.chain_id, config.l1.timeout).ok()?;
+    let client = L1Client::new(&config.l1.rpc_urls, config.l1.chain_id, config.l1.timeout).ok()?;
     let latest = alloy::eips::BlockId::latest();
     let by_signer = AndeConsensus::idOfSignerCall { signer };
     let id = client.call(config.l1.consensus, &by_signer, latest).await.ok()?;
@@ -263,7 +262,7 @@ pub(super) async fn poster(
     findings: &mut Findings,
 ) {
     let Some(poster) = keys.poster.filter(|_| config.batcher.enabled) else { return };
-    let client = L1Client::for_checks(&config.l1.rpc_urls, config.l1.chain_id, config.l1.timeout);
+    let client = L1Client::new(&config.l1.rpc_urls, config.l1.chain_id, config.l1.timeout);
     let Ok(client) = client else { return };
     let Ok(balance) = client.balance(poster).await else { return };
     if balance < least {

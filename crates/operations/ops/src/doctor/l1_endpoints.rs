@@ -9,7 +9,7 @@ use super::finding::Findings;
 /// Checks the blob sources and, if the node posts batches, the size limits and the posting account.
 pub(super) async fn check(config: &NodeConfig, poster: Option<Address>, findings: &mut Findings) {
     let l1 = &config.l1;
-    let Ok(client) = L1Client::for_checks(&l1.rpc_urls, l1.chain_id, l1.timeout) else { return };
+    let Ok(client) = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout) else { return };
     if let Ok(blobs) = BlobSource::new(client.clone(), config.beacon_urls.clone(), l1.timeout)
         && blobs.has_only_archives().await
     {

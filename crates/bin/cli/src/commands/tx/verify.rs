@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ande_client::tx::{files, rejection};
 use ande_primitives::forks::date;
-use ande_rpc::delay::Delay;
+use ande_rpc::delay::{Delay, ProofError};
 use clap::Args;
 use eyre::Result;
 use serde_json::json;
@@ -23,14 +23,19 @@ pub(super) struct VerifyArgs {
 impl VerifyArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let proof = files::read_proof(&self.proof)?;
+        let reject = |error: ProofError| {
+            let result = json!({ "valid": false, "reason": error.to_string() });
+            output.show(&result, |_| rejection(error) + "\n")?;
+            Err(BadNews.into())
+        };
+        // A proof of another chain is invalid here, whether or not this chain has a sponsor.
+        if let Err(error) = self.l1.open().await?.check_chain(&proof) {
+            return reject(error);
+        }
         let sponsor = self.l1.open_sponsor().await?;
         let delay = match sponsor.verify(&proof).await? {
             Ok(delay) => delay,
-            Err(error) => {
-                let result = json!({ "valid": false, "reason": error.to_string() });
-                output.show(&result, |_| rejection(error) + "\n")?;
-                return Err(BadNews.into());
-            }
+            Err(error) => return reject(error),
         };
         let is_sponsored = sponsor.has_paid(&delay).await?;
         let result = json!({ "valid": true, "delay": delay, "sponsored": is_sponsored });

@@ -73,7 +73,7 @@ impl Joined {
         file: PathBuf,
     ) -> Result<Self> {
         let l1 = &config.l1;
-        let client = L1Client::for_checks(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
+        let client = L1Client::new(&l1.rpc_urls, l1.chain_id, l1.timeout)?;
         let flag = format!("--config {}", quoted(&file.to_string_lossy()));
         let mut next = Vec::new();
         if let (Role::Validator(validator), Some(poster)) = (role, keys.poster) {

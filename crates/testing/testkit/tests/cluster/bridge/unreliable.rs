@@ -24,7 +24,12 @@ use super::{INSIDE, addresses, bridge};
 /// Runs a command that must succeed.
 async fn ande(cluster: &TestCluster, line: &str) -> Result<()> {
     let (l1, dir) = (cluster.cluster().l1_url().parse()?, cluster.dir().to_owned());
-    let (program, line) = (cli_binary()?, format!("{line} --node {}", cluster.node(0)?.rpc_url()));
+    let contract = match line.starts_with("bridge") {
+        true => format!("--bridge {}", addresses(cluster)?.bridge),
+        false => format!("--consensus {}", cluster.cluster().contracts().consensus),
+    };
+    let (program, node) = (cli_binary()?, cluster.node(0)?.rpc_url());
+    let line = format!("{line} {contract} --node {node}");
     cluster.say(&line);
     let run = move || {
         let words: Vec<_> = line.split(' ').collect();
@@ -44,8 +49,8 @@ async fn transfers_take_effect_once_behind_an_unreliable_endpoint() -> Result<()
     TestCluster::start(Plan { bridge: true, ..Plan::default() })
         .await?
         .observed(async |cluster| {
-            let (deployed, key) = (cluster.cluster().contracts(), PrivateKeySigner::random());
-            let (token, bank) = (deployed.token, Account::bank(&cluster.cluster().l1_url())?);
+            let (token, key) = (cluster.cluster().contracts().token, PrivateKeySigner::random());
+            let bank = Account::bank(&cluster.cluster().l1_url())?;
             fund(&bank, token, key.address(), 100).await?;
             write_secret(&cluster.dir().join("my.key"), &key.to_bytes().to_string())?;
             write_secret(&cluster.dir().join("guardian.key"), BANK_KEY)?;
@@ -58,9 +63,8 @@ async fn transfers_take_effect_once_behind_an_unreliable_endpoint() -> Result<()
             let chain_id = Some(rollup.get_chain_id().await?);
             let forced = TransactionRequest { chain_id, ..forced.max_priority_fee_per_gas(1) };
             let forced = forced.build(&EthereumWallet::from(key.clone())).await?.encoded_2718();
-            let (forced, consensus) = (hex::encode_prefixed(forced), deployed.consensus);
-            let force = format!("tx force {forced} --consensus {consensus} --key my.key --wait");
-            ande(cluster, &force).await?;
+            let forced = hex::encode_prefixed(forced);
+            ande(cluster, &format!("tx force {forced} --key my.key --wait")).await?;
             ensure!(rollup.get_balance(INSIDE).await? == U256::from(7));
 
             ande(cluster, "bridge withdraw 0.5 --key my.key").await?;
