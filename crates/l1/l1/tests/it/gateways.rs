@@ -185,6 +185,8 @@ async fn a_rejected_replacement_is_followed_by_one_that_besu_accepts() {
                 _ => pool.push((*sent.tx_hash(), price)),
             }
         }
+        // anvil's own suggestion is so high that the first replacement would succeed.
+        "eth_maxPriorityFeePerGas" => *result = Ok(json!("0x0")),
         _ => {}
     });
     let config = TxConfig {
