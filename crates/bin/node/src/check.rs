@@ -2,6 +2,7 @@
 //! file. The node may be running.
 
 use alloy_primitives::B256;
+use ande_bridge::AttesterHistory;
 use ande_config::{Genesis, NodeConfig};
 use ande_membership::{chain_identity, check_fallback, present};
 use ande_preflight::{
@@ -38,6 +39,7 @@ pub(crate) async fn check_start(configured: &NodeConfig, keys: &Keys) -> Result<
     };
     if let Some(chain) = &chain {
         check_chain_identity(&config, *chain.identity(), chain_identity(&config, hash))?;
+        AttesterHistory::inspect(chain, config.attester.as_ref()).await?;
     }
     if let Genesis::Evm(genesis, _) = &genesis {
         if let Some(chain) = &chain {

@@ -3,8 +3,8 @@
 
 use alloy_primitives::B256;
 use ande_config::AttesterConfig;
-use ande_primitives::Height;
-use ande_store::{Store, StoreError};
+use ande_primitives::{Commit, Height};
+use ande_store::{ChainReader, Store, StoreError};
 
 /// Metadata key that is set while every stored block was imported by an attester, or is trusted.
 const VALIDATED: &str = "attester/validated";
@@ -47,19 +47,30 @@ impl AttesterHistory<'_> {
     /// # Errors
     /// The stored blocks are not trusted, or the store fails.
     pub async fn check(self, attester: Option<&AttesterConfig>) -> Result<(), HistoryError> {
-        let is_validated = self.0.meta(VALIDATED).await?.is_some_and(|value| value == [1]);
-        if let Some(attester) = attester
-            && !is_validated
-            && let Some(tip) = self.0.tip().await?
-            && attester.trusted_block != Some(tip.block.header.execution_hash)
-        {
-            let (height, hash) = (tip.block.height(), tip.block.header.execution_hash);
-            return Err(HistoryError::Untrusted { height, hash });
+        let is_validated = is_set(self.0.meta(VALIDATED).await?);
+        if let Some(attester) = attester.filter(|_| !is_validated) {
+            require_trusted(attester, self.0.tip().await?)?;
         }
         if is_validated != attester.is_some() {
             self.0.put_meta(VALIDATED, &[attester.is_some().into()]).await?;
         }
         Ok(())
+    }
+
+    /// Like [`check`](Self::check), for a tool that only reads a node's database.
+    ///
+    /// # Errors
+    /// The stored blocks are not trusted, or the database cannot be read.
+    pub async fn inspect(
+        chain: &ChainReader,
+        attester: Option<&AttesterConfig>,
+    ) -> Result<(), HistoryError> {
+        match attester {
+            Some(attester) if !is_set(chain.meta(VALIDATED).await?) => {
+                require_trusted(attester, chain.tip().await?)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// The highest signed block, or 0. No new era can reorg that block out.
@@ -121,4 +132,18 @@ impl AttesterHistory<'_> {
         }
         Ok(0)
     }
+}
+
+fn is_set(flag: Option<Vec<u8>>) -> bool {
+    flag.is_some_and(|value| value == [1])
+}
+
+/// Requires that the operator trusts the newest stored block, if there is one.
+fn require_trusted(attester: &AttesterConfig, tip: Option<Commit>) -> Result<(), HistoryError> {
+    let Some(tip) = tip else { return Ok(()) };
+    let (height, hash) = (tip.block.height(), tip.block.header.execution_hash);
+    if attester.trusted_block == Some(hash) {
+        return Ok(());
+    }
+    Err(HistoryError::Untrusted { height, hash })
 }

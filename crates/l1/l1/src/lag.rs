@@ -5,17 +5,17 @@
 //! a receipt, reads name their block by number, and are repeated until a node has it.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Mutex, PoisonError},
     time::Duration,
 };
 
-use alloy::primitives::U64;
+use alloy::primitives::{Address, U64};
 use serde_json::{Value, json};
 use tokio::time::Instant;
 use url::Url;
 
-use crate::{Answer, L1Client, L1Error, Params};
+use crate::{Answer, L1Client, L1Error, Params, unless_refused};
 
 /// No node of a provider is expected to lag by more than this many blocks.
 const MAX_LAG_BLOCKS: u64 = 16;
@@ -34,17 +34,19 @@ const STATE_READS: [&str; 7] = [
     "eth_simulateV1",
 ];
 
-/// The blocks that a command has seen at an endpoint.
-#[derive(Clone, Copy, Debug, Default)]
+/// The blocks and transactions that a command has seen at an endpoint.
+#[derive(Debug, Default)]
 struct Seen {
-    /// The head when the command started, or when it last confirmed a transaction.
+    /// The head when the command started.
     start: Option<u64>,
+    /// The sender and the nonce of each transaction that the command has completed.
+    own: BTreeSet<(Address, u64)>,
     /// The highest block of a receipt that a lagging node may still lack.
     receipt: Option<u64>,
 }
 
 impl L1Client {
-    /// Reads or changes the blocks seen. A command makes several clients for one endpoint, and each
+    /// Reads or changes what was seen. A command makes several clients for one endpoint, and each
     /// must know of the transactions that another has sent. A node's client keeps nothing.
     fn seen<T>(&self, access: impl FnOnce(&mut Seen) -> T) -> T {
         static SEEN: Mutex<BTreeMap<Url, Seen>> = Mutex::new(BTreeMap::new());
@@ -58,18 +60,32 @@ impl L1Client {
     /// # Errors
     /// See [`request`](Self::request).
     pub async fn note_start(&self) -> Result<(), L1Error> {
-        if self.start_block().is_none() {
-            self.start_at(self.latest_number().await?);
+        if self.seen(|seen| seen.start).is_none() {
+            let head = self.latest_number().await?;
+            self.seen(|seen| seen.start = Some(head));
         }
         Ok(())
     }
 
-    pub(crate) fn start_at(&self, head: u64) {
-        self.seen(|seen| seen.start = Some(head));
+    /// Returns an account's first nonce that lacked these confirmations when the command started.
+    /// An endpoint that is no archive node may have dropped that state during a long wait.
+    pub(crate) async fn nonce_at_start(
+        &self,
+        account: Address,
+        confirmations: u64,
+    ) -> Result<Option<u64>, L1Error> {
+        let Some(head) = self.seen(|seen| seen.start) else { return Ok(None) };
+        let params = json!([account, U64::from((head + 1).saturating_sub(confirmations))]);
+        let nonce = self.send_until_known::<U64>("eth_getTransactionCount", &params).await;
+        Ok(unless_refused(nonce)?.map(|nonce| nonce.to()))
     }
 
-    pub(crate) fn start_block(&self) -> Option<u64> {
-        self.seen(|seen| seen.start)
+    pub(crate) fn note_own(&self, sender: Address, nonce: u64) {
+        self.seen(|seen| seen.own.insert((sender, nonce)));
+    }
+
+    pub(crate) fn is_own(&self, sender: Address, nonce: u64) -> bool {
+        self.seen(|seen| seen.own.contains(&(sender, nonce)))
     }
 
     /// Makes a command's later reads see the state of this block, or a newer one.

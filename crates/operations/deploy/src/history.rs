@@ -4,11 +4,11 @@
 //! code with other storage. Equal transactions do. Only the deployer can act during the set-up
 //! phase, and its nonces leave no gap for another transaction before the step that ends the phase.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use alloy::primitives::{Address, B256};
 use ande_l1::{L1Error, MinedTransaction, unless_refused};
-use eyre::{Context as _, Result};
+use eyre::{Context as _, Result, ensure};
 
 use crate::{
     journal::{JOURNAL_FILE, Journal, Signed},
@@ -18,6 +18,7 @@ use crate::{
 
 /// Interval at which L1 is polled for the blocks that confirm a deployment.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+const CONFIRMATION_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// The transaction with which the deployer used the nonce of a step.
 #[derive(Debug)]
@@ -57,6 +58,7 @@ pub(crate) async fn read_confirmed(
     deployer: Address,
     steps: (u64, &[Step]),
 ) -> Result<Vec<Included>> {
+    let deadline = Instant::now() + CONFIRMATION_TIMEOUT;
     loop {
         let included = read(l1, journal, deployer, steps).await?;
         let (Some(first), Some(last)) = (included.first(), included.last()) else {
@@ -74,6 +76,11 @@ pub(crate) async fn read_confirmed(
             if is_confirmed(last).await? && is_confirmed(first).await? {
                 return Ok(included);
             }
+            ensure!(
+                Instant::now() < deadline,
+                "the endpoint does not confirm {}; running the command again is safe",
+                last.signed.hash
+            );
             tokio::time::sleep(POLL_INTERVAL).await;
             if is_deep {
                 break;

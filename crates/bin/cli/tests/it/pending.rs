@@ -3,8 +3,9 @@
 use std::process::Stdio;
 
 use alloy::{providers::Provider as _, rpc::types::TransactionRequest};
-use ande_contracts::AndeConsensus;
-use ande_l1::test_support::{Liar, Lie, TestL1, TestValidator, eventually};
+use ande_client::amount::wei;
+use ande_contracts::{AndeConsensus, AndeToken};
+use ande_l1::test_support::{Liar, Lie, TestL1, TestValidator, eventually, unreliable};
 use tokio::{
     io::{AsyncBufReadExt as _, BufReader},
     process::{Child, Command},
@@ -53,7 +54,7 @@ async fn a_pending_transaction_is_neither_repeated_nor_replaced() {
         let output = again.wait_with_output().await.unwrap();
         let notes = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.success(), first != second, "{notes}");
-        assert_eq!(notes.contains("has just made it"), first == second, "{notes}");
+        assert_eq!(notes.contains("has just made a similar one"), first == second, "{notes}");
         assert_eq!(bank.get_transaction_count(address).await.unwrap(), nonce + transactions);
         let validator = AndeConsensus::new(l1.consensus, &bank).getValidator(1).call().await;
         assert_eq!(validator.unwrap().rpcEndpoint, second);
@@ -93,4 +94,30 @@ async fn a_command_outbids_neither_a_cancellation_nor_an_empty_mempool() {
     let error = error_of(command).await;
     assert!(error.contains("has cancelled the call"), "{error}");
     assert_eq!(wallet.get_transaction_count(address).pending().await.unwrap(), nonce + 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unconfirmed_call_is_found_behind_the_approval_that_a_second_run_sends() {
+    let (dir, l1) = (tempfile::tempdir().unwrap(), TestL1::start(PLAN).await);
+    let mine = TestValidator::new(1, "http://127.0.0.1:1");
+    l1.register(&mine).await;
+    l1.give_tokens(mine.key.address(), 10).await;
+    let (key, wallet) = (key_file(dir.path(), &mine), l1.provider(&mine.key));
+    let (token, consensus) =
+        (AndeToken::new(l1.token, &wallet), AndeConsensus::new(l1.consensus, &wallet));
+    // The first run's top-up is in the newest block, and has used up the allowance.
+    token.approve(l1.consensus, wei(5)).send().await.unwrap().get_receipt().await.unwrap();
+    l1.mine(2).await;
+    consensus.topUp(1, wei(5)).send().await.unwrap().get_receipt().await.unwrap();
+
+    let address = l1.consensus.to_string();
+    let words = ["validator", "top-up", "--stake", "5", "--key", &key, "--consensus", &address];
+    let output = unreliable::run(&l1.anvil.url(), &words, |url| {
+        let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_ande"));
+        command.args(words).args(["--l1-rpc", url]).env_remove("ANDE_CONFIG");
+        command
+    });
+    let notes = String::from_utf8_lossy(&output.stderr);
+    assert!(notes.contains("has just made a similar one"), "{notes}");
+    assert_eq!(token.balanceOf(mine.key.address()).call().await.unwrap(), wei(5));
 }

@@ -1,7 +1,7 @@
 use ande_config::{AttesterConfig, KeyConfig};
 use ande_membership::test_support::{chain, identity, set};
 use ande_primitives::{Era, Term};
-use ande_store::Store;
+use ande_store::{ChainReader, Store};
 
 use super::*;
 
@@ -12,7 +12,12 @@ async fn blocks_that_no_attester_imported_need_the_operators_trust() {
     store.put_set(&set()).await.unwrap();
     let start = async |trusted_block| {
         let key = KeyConfig { file: "attester.key".into(), password: None };
-        AttesterHistory(&store).check(Some(&AttesterConfig { key, trusted_block })).await
+        let config = AttesterConfig { key, trusted_block };
+        let reader = ChainReader::find(dir.path()).await.unwrap().unwrap();
+        let predicted = AttesterHistory::inspect(&reader, Some(&config)).await;
+        let started = AttesterHistory(&store).check(Some(&config)).await;
+        assert_eq!(predicted.is_ok(), started.is_ok(), "a tool predicts the start");
+        started
     };
     let commits = chain(2);
     let [first, second] = [0, 1].map(|it| commits[it].block.header.execution_hash);

@@ -1,10 +1,10 @@
 //! Errors of the transaction manager.
 
-use alloy::primitives::{Address, B256};
+use alloy::primitives::{Address, B256, U256};
 use ande_contracts::Reverted;
 use ande_store::StoreError;
 
-use crate::L1Error;
+use crate::{L1Error, MinedTransaction};
 
 /// Why an L1 transaction was not sent or not mined.
 #[derive(Debug, thiserror::Error)]
@@ -72,11 +72,13 @@ pub enum TxError {
     },
     /// An interrupted run of a command may have made its call.
     #[error(
-        "this call was not sent, because {hash} has just made it in block {block}; run the command again only if it has further steps, or if you want a second call"
+        "this call was not sent, because {hash} has just made a similar one with {value} wei in block {block}; run the command again only if it has further steps, or if you want a second call"
     )]
     Repeated {
         /// The earlier transaction.
         hash: B256,
+        /// The wei that it transferred.
+        value: U256,
         /// The block of that transaction.
         block: u64,
     },
@@ -114,4 +116,10 @@ pub enum TxError {
     /// An L1 request failed.
     #[error(transparent)]
     L1(#[from] L1Error),
+}
+
+impl TxError {
+    pub(super) fn repeated(earlier: &MinedTransaction) -> Self {
+        Self::Repeated { hash: earlier.hash, value: earlier.value, block: earlier.block() }
+    }
 }

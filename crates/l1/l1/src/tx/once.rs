@@ -13,7 +13,7 @@ use super::{
     FeePolicy, Fees, Recorder, TxConfig, TxError, TxKey, TxManager, TxRequest, draft::Draft,
     journal::Journal, watch::Watch,
 };
-use crate::{L1Block, L1Client, L1Error, unless_refused};
+use crate::{L1Block, L1Client, L1Error};
 
 /// The journal purpose of every transaction of a command.
 const PURPOSE: &str = "command";
@@ -55,7 +55,8 @@ impl TxManager {
     ) -> Result<TransactionReceipt, TxError> {
         let deadline = || Instant::now() + self.inner.config.send_timeout;
         if let Some(nonce) = terms.nonce {
-            return self.send_with(nonce, request, terms, deadline()).await;
+            let sent = self.send_with(nonce, request, terms, deadline()).await;
+            return sent.inspect(|_| self.client().note_own(self.address(), nonce));
         }
         let (start, mut attempts) = (self.client().latest_block().await?, 0);
         loop {
@@ -67,12 +68,7 @@ impl TxManager {
                 }
                 // A lagging node gave an old nonce, with which the user made the same call before.
                 Ok(receipt) if attempts < MAX_NONCES && self.precedes(&receipt, &start).await => {}
-                Ok(receipt) => {
-                    let depth = self.inner.config.confirmations.saturating_sub(1);
-                    self.client().start_at(receipt.block_number.unwrap_or_default() + depth);
-                    return Ok(receipt);
-                }
-                Err(error) => return Err(error),
+                result => return result.inspect(|_| self.client().note_own(self.address(), nonce)),
             }
         }
     }
@@ -138,9 +134,10 @@ impl TxManager {
         let (client, address) = (self.client(), self.address());
         // In this order, a transaction that is mined between the requests is still examined.
         let mined = client.mined_nonce(address).await?;
-        let first = self.nonce_at_start().await?.unwrap_or(mined);
+        let first = client.nonce_at_start(address, self.inner.config.confirmations).await?;
+        let first = first.unwrap_or(mined);
         let end = client.pending_nonce(address).await?.max(mined).max(first);
-        for nonce in first..end {
+        for nonce in (first..end).filter(|nonce| !client.is_own(address, *nonce)) {
             let blocked = || TxError::Blocked { address, nonce };
             let holder = loop {
                 match self.holder(nonce).await {
@@ -159,19 +156,11 @@ impl TxManager {
             if request.is_some_and(|request| request.resembles(&holder))
                 && client.result_of(&holder).await?.is_success
             {
-                return Err(TxError::Repeated { hash: holder.hash, block: holder.block() });
+                return Err(TxError::repeated(&holder));
             }
         }
         // Transactions that have arrived since then are not from an earlier run.
         Ok(if end > first { client.pending_nonce(address).await?.max(end) } else { end })
-    }
-
-    /// Returns the key's first nonce that was not confirmed when the command started. An endpoint
-    /// that is no archive node may have dropped that state during a long wait.
-    async fn nonce_at_start(&self) -> Result<Option<u64>, L1Error> {
-        let Some(head) = self.client().start_block() else { return Ok(None) };
-        let confirmed = (head + 1).saturating_sub(self.inner.config.confirmations);
-        unless_refused(self.client().nonce_at(self.address(), confirmed).await)
     }
 
     /// Waits until all nonces below `nonce` are used. Sends this manager's earlier transactions

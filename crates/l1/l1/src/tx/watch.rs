@@ -213,8 +213,11 @@ impl TxManager {
             self.client().report(&format!("waiting, because {blocked}"));
             return Ok(());
         }
-        let was_accepted = slot.iter().any(|row| row.state != L1TxState::Prepared);
-        let is_alone = cause == Cause::Underpriced && !is_occupied && !was_accepted;
+        // A private mempool hides an accepted transaction. Only a node, which has a fee limit, may
+        // outbid one that it cannot see.
+        let may_be_hidden =
+            !self.is_for_command() && slot.iter().any(|row| row.state != L1TxState::Prepared);
+        let is_alone = cause == Cause::Underpriced && !is_occupied && !may_be_hidden;
         self.bump(slot, if is_alone { Cause::BelowMinimum } else { cause }).await
     }
 
@@ -292,7 +295,9 @@ impl TxManager {
                 Some(receipt) => Ok(Progress::Settled(Some(Box::new(receipt)))),
                 None => return Ok(Progress::Open),
             },
-            Some(_) if self.is_for_command() => Err(TxError::Repeated { hash, block }),
+            Some(_) if self.is_for_command() && client.result_of(&holder).await?.is_success => {
+                Err(TxError::repeated(&holder))
+            }
             _ if self.is_for_command() && holder.to == Some(address) && holder.input.is_empty() => {
                 Err(TxError::Cancelled(hash))
             }

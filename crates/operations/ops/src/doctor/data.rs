@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use alloy::primitives::B256;
-use ande_bridge::FraudLog;
+use ande_bridge::{AttesterHistory, FraudLog, HistoryError};
 use ande_client::text::printable;
 use ande_config::{ExecutorConfig, Genesis, NodeConfig};
 use ande_membership::chain_identity;
@@ -43,6 +43,15 @@ async fn check_chain(
         findings.fault("data-of-other-chain", whole(&error), remedy);
     }
     chain.tip().await?;
+    match AttesterHistory::inspect(&chain, config.attester.as_ref()).await {
+        Ok(()) => {}
+        Err(HistoryError::Store(error)) => return Err(error),
+        Err(error @ HistoryError::Untrusted { .. }) => findings.fault(
+            "attester-history",
+            whole(&error),
+            "the node will not start until this is fixed",
+        ),
+    }
     if let Ok(Genesis::Evm(genesis, _)) = Genesis::read(config)
         && let Err(error) = Forks::check(&genesis, &chain).await
     {
