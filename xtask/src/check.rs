@@ -145,8 +145,8 @@ fn tests(skipped: Option<&str>) -> Result<()> {
     if setup::has_nextest() {
         let mut nextest = linting(cargo());
         nextest.args(["nextest", "run", "--locked"]).args(PRODUCT).args(FEATURES);
-        // Most tests wait more than they compute.
-        let threads = available_parallelism()?.get() + 2;
+        // Most tests wait more than they compute, but a starved cluster wastes CPU time.
+        let threads = available_parallelism()?.get() + 1;
         nextest.args(["--no-fail-fast", "--test-threads", &threads.to_string(), "--"]).args(skips);
         return step("test (unit, component, cluster)", &mut nextest);
     }
