@@ -16,8 +16,6 @@ pub(crate) fn start_again(sockets: &Sockets) -> std::io::Error {
     if let Some(name) = arguments.next() {
         command.arg0(name);
     }
-    match sockets.give(command.args(arguments)) {
-        Ok(()) => command.exec(),
-        Err(error) => error,
-    }
+    sockets.give(command.args(arguments));
+    command.exec()
 }

@@ -3,13 +3,13 @@
 use std::{
     io,
     net::{SocketAddr, TcpListener as StdListener},
-    os::fd::OwnedFd,
+    os::fd::{AsRawFd as _, OwnedFd},
     process::Command,
     sync::Arc,
 };
 
 use ande_config::NodeConfig;
-use command_fds::{CommandFdExt as _, FdMapping};
+use command_fds::CommandFdExt as _;
 use listenfd::ListenFd;
 use parking_lot::Mutex;
 use tokio::net::{TcpListener, TcpSocket};
@@ -23,7 +23,7 @@ const BACKLOG: u32 = 4096;
 const FIRST_FD: i32 = 3;
 const GIVEN: [&str; 3] = ["LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES"];
 /// The names under which a node passes on its sockets. Sockets with other names are ignored.
-const NAMES: &str = "ande-rpc:ande-ws:ande-ops";
+const NAMES: [&str; 3] = ["ande-rpc", "ande-ws", "ande-ops"];
 
 /// The listeners are bound early, so that a port in use is reported first.
 pub(super) struct Listeners {
@@ -47,28 +47,31 @@ impl Sockets {
 
     /// Passes the sockets to the process that replaces this one.
     ///
-    /// # Errors
-    /// The file descriptors cannot be mapped.
-    pub(crate) fn give(&self, command: &mut Command) -> io::Result<()> {
+    /// They keep their descriptors, and the names mark their places. Until `exec`, the threads of the
+    /// databases still open and close files, so any other descriptor may belong to one of them.
+    pub(crate) fn give(&self, command: &mut Command) {
         let sockets = std::mem::take(&mut *self.0.lock());
-        let count = sockets.len().to_string();
-        let mapping = |(child_fd, parent_fd)| FdMapping { parent_fd, child_fd };
-        let mappings = (FIRST_FD..).zip(sockets).map(mapping).collect();
-        command.fd_mappings(mappings).map_err(io::Error::other)?;
-        command.envs(GIVEN.into_iter().zip([count, std::process::id().to_string(), NAMES.into()]));
-        Ok(())
+        let last = sockets.iter().map(|socket| socket.as_raw_fd()).max().unwrap_or_default();
+        let name_of = |fd| {
+            let named = sockets.iter().zip(NAMES).find(|(socket, _)| socket.as_raw_fd() == fd);
+            named.map_or("unknown", |(_, name)| name)
+        };
+        let names: Vec<_> = (FIRST_FD..=last).map(name_of).collect();
+        let values = [names.len().to_string(), std::process::id().to_string(), names.join(":")];
+        command.envs(GIVEN.into_iter().zip(values)).preserved_fds(sockets);
     }
 }
 
 impl Listeners {
     /// Adopts the inherited sockets, or binds new ones.
     pub(super) fn bind(config: &NodeConfig, sockets: &Sockets) -> Result<Self, NodeError> {
-        let are_given = std::env::var(GIVEN[2]).is_ok_and(|names| names == NAMES);
+        let names = std::env::var(GIVEN[2]).unwrap_or_default();
+        let places = NAMES.map(|name| names.split(':').position(|given| given == name));
+        let are_given = places.iter().all(Option::is_some);
         let mut given = if are_given { ListenFd::from_env() } else { ListenFd::empty() };
-        let mut index = 0;
+        let mut places = places.into_iter().flatten();
         let mut listen = |address, purpose| {
-            let socket = given.take_tcp_listener(index);
-            index += 1;
+            let socket = places.next().map_or(Ok(None), |place| given.take_tcp_listener(place));
             let socket = socket.and_then(|given| match given {
                 Some(given) if is_at(&given, address) => adopt(given),
                 _ => listen(address),
@@ -114,6 +117,22 @@ mod tests {
     use tokio::{net::TcpStream, time::timeout};
 
     use super::*;
+
+    #[test]
+    fn the_next_process_gets_the_sockets_at_their_own_descriptors() {
+        // Another thread's file, which the handover must leave alone.
+        let _file = std::fs::File::open("/dev/null").unwrap();
+        let bind = |_| OwnedFd::from(StdListener::bind("127.0.0.1:0").unwrap());
+        let sockets = NAMES.map(bind);
+        let fds = sockets.each_ref().map(|socket| socket.as_raw_fd());
+        let tests = fds.map(|fd| format!("test -S /dev/fd/{fd}")).join(" && ");
+        let mut command = Command::new("sh");
+        command.args(["-c", &format!("{tests} && printf %s $LISTEN_FDNAMES")]);
+        Sockets(Arc::new(Mutex::new(sockets.into()))).give(&mut command);
+        let names = String::from_utf8(command.output().unwrap().stdout).unwrap();
+        let named = (FIRST_FD..).zip(names.split(':')).filter(|(_, name)| *name != "unknown");
+        assert_eq!(named.collect::<Vec<_>>(), fds.into_iter().zip(NAMES).collect::<Vec<_>>());
+    }
 
     #[tokio::test]
     async fn hundreds_may_connect_at_once() {
