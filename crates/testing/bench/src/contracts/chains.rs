@@ -62,7 +62,8 @@ impl<'a> Chains<'a> {
         let env = [&NODE_LIMITS[..], &largest_blocks, settings(subject)].concat();
         let mut usual = target::config(&self.dir, mode, count, self.options, &env)?;
         usual.nodes.heartbeat = HEARTBEAT.max(block_time);
-        Ok(ClusterConfig { block_time, accounts: Some(self.accounts.clone()), ..usual })
+        let (gas_limit, accounts) = (self.options.contracts.gas_limit, Some(self.accounts.clone()));
+        Ok(ClusterConfig { block_time, gas_limit, accounts, ..usual })
     }
 
     /// Stops the running chain and deletes its files.

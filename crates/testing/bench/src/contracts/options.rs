@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use ande_deploy::genesis::LOCAL_GAS_LIMIT;
+use ande_primitives::fees::MIN_SCHEDULED_GAS_LIMIT;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
@@ -49,7 +51,7 @@ pub(crate) const OTHER_BENCHMARKS: [&str; 11] = [
 #[command(next_help_heading = "Contracts (the default benchmark)")]
 #[group(conflicts_with_all = OTHER_BENCHMARKS, conflicts_with_all = ["soak", "rate"])]
 pub(crate) struct ContractOptions {
-    /// Run only the reads, or add them to --loads: eth_call, eth_estimateGas and eth_getLogs.
+    /// Run only the reads, or add them to --loads: calls, estimates, simulations, balances, fees and logs.
     #[arg(long, conflicts_with = "large_state")]
     pub(super) reads: bool,
     /// The targets to measure.
@@ -61,6 +63,10 @@ pub(crate) struct ContractOptions {
     /// Measure the nodes at each of these block times, in milliseconds. The reads and ethrex use the first.
     #[arg(long, value_name = "NUMBERS", value_delimiter = ',', value_parser = clap::value_parser!(u64).range(1..), conflicts_with_all = ["block_time_ms", "large_state"])]
     pub(super) block_times: Vec<u64>,
+    /// The gas limit of the nodes' blocks. The base fee rises with every full block, and outgrows the
+    /// fee cap of the transactions after about 100 full blocks.
+    #[arg(long, value_name = "GAS", default_value_t = LOCAL_GAS_LIMIT, value_parser = clap::value_parser!(u64).range(MIN_SCHEDULED_GAS_LIMIT..=LOCAL_GAS_LIMIT))]
+    pub(super) gas_limit: u64,
     /// Time between anvil's blocks, in milliseconds.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..))]
     pub(super) anvil_block_time_ms: u64,

@@ -1,7 +1,7 @@
-//! The reads of wallets and indexers: `eth_call` and `eth_estimateGas` of a v3 swap, and `eth_getLogs`
-//! of one user's token transfers.
+//! The reads of wallets and indexers: balances, fee histories, the calls, estimates, access lists and
+//! simulations of a v3 swap, and the logs of one user's token transfers.
 
-use std::{collections::BTreeMap, path::Path, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, convert::identity, path::Path, sync::Arc, time::Duration};
 
 use alloy::sol_types::SolEvent as _;
 use ande_client::wait::wait_until;
@@ -13,7 +13,7 @@ use super::{
     artifacts::Transfer,
     burst::millis,
     chains::Chains,
-    load::Load,
+    load::{Load, Role},
     options::Subject,
     queries::{Query, rate},
     signed::Signed,
@@ -27,6 +27,8 @@ const USERS: usize = 500;
 const MATCHES: usize = 30;
 /// The long history has this many times the transfers of the short one, and the same matches.
 const LONGER: usize = 10;
+/// The blocks of a fee history.
+const FEE_BLOCKS: u64 = 10;
 /// The duration of each measurement of a rate.
 const TIME: Duration = Duration::from_secs(2);
 /// The concurrent requests while a rate is measured.
@@ -43,8 +45,12 @@ const INDEX_TIMEOUT: Duration = Duration::from_secs(120);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Figure {
+    BalancesPerSecond,
+    FeeHistoriesPerSecond,
     CallsPerSecond,
     EstimatesPerSecond,
+    AccessListsPerSecond,
+    SimulationsPerSecond,
     LogQueriesPerSecond,
     LogQueriesPerSecondOnLongHistory,
     LongHistoryTimeRatio,
@@ -60,6 +66,10 @@ impl Figure {
     pub(super) fn label(self) -> String {
         let (short, long) = (USERS * MATCHES, USERS * MATCHES * LONGER);
         match self {
+            Self::BalancesPerSecond => "eth_getBalance, per s".into(),
+            Self::FeeHistoriesPerSecond => format!("eth_feeHistory of {FEE_BLOCKS} blocks, per s"),
+            Self::AccessListsPerSecond => "eth_createAccessList of a v3 swap, per s".into(),
+            Self::SimulationsPerSecond => "eth_simulateV1 of a v3 swap, per s".into(),
             Self::CallsPerSecond => "eth_call of a v3 swap, per s".into(),
             Self::EstimatesPerSecond => "eth_estimateGas of a v3 swap, per s".into(),
             Self::LogQueriesPerSecond => format!("eth_getLogs, {MATCHES} of {short} logs, per s"),
@@ -70,7 +80,9 @@ impl Figure {
             Self::IndexMib => format!("log index of {long} transfers, MiB"),
             Self::IntervalP50Ms => "block interval without reads, p50 ms".into(),
             Self::IntervalMaxMs => "block interval without reads, maximum ms".into(),
-            Self::SaturatingReadsPerSecond => "saturating reads of all three kinds, per s".into(),
+            Self::SaturatingReadsPerSecond => {
+                "saturating calls, estimates and log queries, per s".into()
+            }
             Self::SaturatedIntervalP50Ms => "block interval under these reads, p50 ms".into(),
             Self::SaturatedIntervalMaxMs => "block interval under these reads, maximum ms".into(),
         }
@@ -90,9 +102,8 @@ pub(super) struct Reads<'a> {
     more_history: Signed,
     /// The steady loads without and with reads.
     steady: [Signed; 2],
-    calls: Arc<[Query]>,
-    estimates: Arc<[Query]>,
-    logs: Arc<[Query]>,
+    /// The requests behind each rate.
+    queries: BTreeMap<Figure, Arc<[Query]>>,
 }
 
 impl<'a> Reads<'a> {
@@ -102,11 +113,15 @@ impl<'a> Reads<'a> {
         let mut queried = world.add_users(Load::Erc20, USERS)?;
         let mut others = world.add_users(Load::Erc20, USERS)?;
         let swaps = world.add_users(Load::V3Many, USERS)?.peek(USERS)?;
-        let of_swaps = |method| {
+        let of_swaps = |method, wrap: fn(Value) -> Value, logs| {
             let calls =
                 swaps.iter().map(|it| json!({ "from": it.from, "to": it.to, "data": it.input }));
-            calls.map(|call| Query::new(method, &json!([call, "latest"]), 0)).collect()
+            calls.map(|call| Query::new(method, &json!([wrap(call), "latest"]), logs)).collect()
         };
+        let in_block = |call| json!({ "blockStateCalls": [{ "calls": [call] }] });
+        let balances =
+            queried.senders().map(|user| Query::new("eth_getBalance", &json!([user, "latest"]), 0));
+        let fees = json!([format!("{FEE_BLOCKS:#x}"), "latest", [25, 50, 75]]);
         let logs = queried.senders().map(|user| {
             let filter = json!([{
                 "fromBlock": "0x0",
@@ -116,13 +131,23 @@ impl<'a> Reads<'a> {
             }]);
             Query::new("eth_getLogs", &filter, MATCHES)
         });
+        let queries = BTreeMap::from([
+            (Figure::BalancesPerSecond, balances.collect()),
+            (Figure::FeeHistoriesPerSecond, [Query::new("eth_feeHistory", &fees, 0)].into()),
+            (Figure::CallsPerSecond, of_swaps("eth_call", identity, 0)),
+            (Figure::EstimatesPerSecond, of_swaps("eth_estimateGas", identity, 0)),
+            (Figure::AccessListsPerSecond, of_swaps("eth_createAccessList", identity, 0)),
+            (
+                Figure::SimulationsPerSecond,
+                of_swaps("eth_simulateV1", in_block, Role::SwapV3(0).logs()),
+            ),
+            (Figure::LogQueriesPerSecond, logs.collect()),
+        ]);
         let steady = (STEADY_RATE * STEADY_SECONDS) as usize;
         Ok(Self {
             options,
             chains: Chains::new(options, &world, dir)?,
-            calls: of_swaps("eth_call"),
-            estimates: of_swaps("eth_estimateGas"),
-            logs: logs.collect(),
+            queries,
             history: queried.sign(USERS * MATCHES)?,
             more_history: others.sign(USERS * MATCHES * (LONGER - 1))?,
             steady: [others.sign(steady)?, others.sign(steady)?],
@@ -164,12 +189,8 @@ impl<'a> Reads<'a> {
     async fn rates(&self, subject: Subject, target: &Target) -> Result<Figures> {
         self.add_history(subject, target, &self.history).await?;
         let mut figures = Figures::new();
-        for (figure, queries) in [
-            (Figure::CallsPerSecond, &self.calls),
-            (Figure::EstimatesPerSecond, &self.estimates),
-            (Figure::LogQueriesPerSecond, &self.logs),
-        ] {
-            figures.insert(figure, rate(target.endpoint()?, queries, CONNECTIONS, TIME).await?);
+        for (figure, queries) in &self.queries {
+            figures.insert(*figure, rate(target.endpoint()?, queries, CONNECTIONS, TIME).await?);
         }
         Ok(figures)
     }
@@ -181,7 +202,8 @@ impl<'a> Reads<'a> {
         figures: &mut Figures,
     ) -> Result<()> {
         self.add_history(subject, target, &self.more_history).await?;
-        let long = rate(target.endpoint()?, &self.logs, CONNECTIONS, TIME).await?;
+        let logs = &self.queries[&Figure::LogQueriesPerSecond];
+        let long = rate(target.endpoint()?, logs, CONNECTIONS, TIME).await?;
         figures.insert(Figure::LogQueriesPerSecondOnLongHistory, long);
         figures.insert(Figure::LongHistoryTimeRatio, figures[&Figure::LogQueriesPerSecond] / long);
         if let Some(bytes) = target.metric("ande_index_size_bytes").await? {
@@ -203,7 +225,9 @@ impl<'a> Reads<'a> {
         let alone = intervals(&self.steady[0]).await?;
         figures.extend([Figure::IntervalP50Ms, Figure::IntervalMaxMs].into_iter().zip(alone));
 
-        let kinds = [&self.calls, &self.estimates, &self.logs];
+        let kinds =
+            [Figure::CallsPerSecond, Figure::EstimatesPerSecond, Figure::LogQueriesPerSecond]
+                .map(|figure| &self.queries[&figure]);
         let mixed = (0..USERS).flat_map(|user| kinds.map(|kind| kind[user].clone())).collect();
         let time = Duration::from_secs(STEADY_SECONDS.into()) + target.block_time();
         let reads = rate(target.endpoint()?, &mixed, SATURATING_CONNECTIONS, time);
