@@ -6,7 +6,7 @@
 //! blocks with the same genesis accounts, head number, time and gas limit. Hashes of blocks and state
 //! roots therefore differ and are not compared. Of an error, the code is compared.
 
-use std::{error::Error, fs, path::Path, sync::Arc};
+use std::{error::Error, fs, path::Path, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, B256, U64};
 use ande_execution::{
@@ -23,6 +23,8 @@ type Result<T> = std::result::Result<T, Box<dyn Error>>;
 const HEAD: u64 = 54;
 const BLOCK_SECONDS: u64 = 10;
 const GAS_LIMIT: u64 = 200_000_000;
+/// The time between geth's simulated blocks.
+const GETH_BLOCK_TIME: Duration = Duration::from_secs(12);
 /// The default of geth's `--rpc.gascap`.
 const GAS_CAP: u64 = 50_000_000;
 /// Fields that depend on the examples' own chain, and those that the RPC server adds.
@@ -103,7 +105,7 @@ fn simulate(reader: &EvmReader, params: &Value) -> Value {
         json["calls"] = json!(block.calls);
         json
     };
-    match reader.simulate(at, request, GAS_CAP, u32::MAX) {
+    match reader.simulate(at, request, GETH_BLOCK_TIME, GAS_CAP, u32::MAX) {
         Ok(blocks) => json!({ "result": blocks.into_iter().map(shown).collect::<Vec<_>>() }),
         Err(SimulationError::Refused { code, .. }) => error(code),
         Err(SimulationError::TooLarge(_) | SimulationError::Read(_)) => error(-32000),

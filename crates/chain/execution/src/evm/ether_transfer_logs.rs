@@ -1,4 +1,4 @@
-//! Collects the logs of a call in `eth_simulateV1`. With `traceTransfers`, each transfer of ether
+//! Collects the logs of a call in `eth_simulateV1` with `traceTransfers`. Each transfer of ether
 //! adds a synthetic ERC-20 `Transfer` log.
 
 use alloy_primitives::{Address, B256, Log, LogData, U256, address, b256};
@@ -16,17 +16,12 @@ const TRANSFER: B256 = b256!("ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628
 /// Collects logs in order, and discards the logs and transfers of call frames that fail.
 #[derive(Debug, Default)]
 pub(crate) struct LogsWithTransfers {
-    transfers: bool,
     logs: Vec<Log>,
     /// How many logs there were when each open frame began.
     frames: Vec<usize>,
 }
 
 impl LogsWithTransfers {
-    pub(crate) fn new(transfers: bool) -> Self {
-        Self { transfers, ..Self::default() }
-    }
-
     pub(crate) fn into_logs(self) -> Vec<Log> {
         self.logs
     }
@@ -43,7 +38,7 @@ impl LogsWithTransfers {
     }
 
     fn transfer(&mut self, from: Address, to: Address, value: U256) {
-        if self.transfers && !value.is_zero() {
+        if !value.is_zero() {
             let topics = vec![TRANSFER, from.into_word(), to.into_word()];
             let data = LogData::new_unchecked(topics, value.to_be_bytes_vec().into());
             self.logs.push(Log { address: ETHER, data });

@@ -1,5 +1,7 @@
 //! Blocks of messages on top of the chain that nobody keeps: `eth_simulateV1`, as geth answers it.
 
+use std::{iter::once, time::Duration};
+
 use alloy_consensus::{
     EthereumReceipt, Header, Transaction as _, proofs::calculate_withdrawals_root,
 };
@@ -38,8 +40,6 @@ use crate::{Attributes, Cancellation};
 
 /// Most messages of one simulation, as in geth.
 const MAX_CALLS: usize = 10_000;
-/// Seconds between two blocks whose times nobody names, as in geth.
-const BLOCK_SECONDS: u64 = 12;
 
 /// Codes that the specification of `eth_simulateV1` gives the reasons of a refusal.
 pub mod code {
@@ -57,7 +57,7 @@ pub mod code {
     pub const BLOCK_GAS_LIMIT: i32 = -38015;
     /// Block numbers do not ascend.
     pub const BLOCK_NUMBER: i32 = -38020;
-    /// Block timestamps do not ascend.
+    /// A block has an earlier timestamp than its parent.
     pub const BLOCK_TIMESTAMP: i32 = -38021;
     /// The code that creates a contract is too long.
     pub const INITCODE_TOO_LARGE: i32 = -38025;
@@ -89,7 +89,8 @@ pub struct SimulatedBlock {
 impl EvmReader {
     /// Runs blocks of messages on the state after block `at`, one on the other.
     ///
-    /// All messages together may use `gas_cap`; 0 stands for the gas limit of a block.
+    /// All messages together may use `gas_cap`; 0 stands for the gas limit of a block. A block
+    /// without a timestamp follows its parent after `block_time`, rounded up to whole seconds.
     ///
     /// # Errors
     /// A block or a message cannot be in a chain, the data of the results takes more than
@@ -99,11 +100,13 @@ impl EvmReader {
         &self,
         at: u64,
         payload: SimulationRequest,
+        block_time: Duration,
         gas_cap: u64,
         max_bytes: u32,
     ) -> Result<Vec<SimulatedBlock>, SimulationError> {
         let mut parent = (*self.chain.header(at)?).clone();
-        let blocks = in_order(&parent, payload.block_state_calls)?;
+        let step = block_time.as_secs() + u64::from(block_time.subsec_nanos() > 0);
+        let blocks = in_order(&parent, payload.block_state_calls, step)?;
         let mut simulation = Simulation {
             database: Overlay::new(self.chain.database(self.chain.state(at)?)),
             chain_id: self.chain_id(),
@@ -159,10 +162,13 @@ fn system_code(database: &mut Overlay) -> Result<Vec<B256>, ReadError> {
     system_contracts().into_iter().map(code).collect()
 }
 
-/// The blocks with their numbers and times. Gaps between numbers are filled with empty blocks.
+/// Returns the blocks with their numbers and timestamps, and fills gaps between numbers with empty
+/// blocks. Timestamps advance by `step` seconds, but not beyond the next one that the request sets.
+/// Unlike in geth, a block may have its parent's timestamp, as the chain's own blocks may.
 fn in_order(
     base: &Header,
     blocks: Vec<BlockRequest>,
+    step: u64,
 ) -> Result<Vec<(u64, u64, BlockRequest)>, SimulationError> {
     if blocks.is_empty() {
         return Err(refused(INVALID, "empty input"));
@@ -172,9 +178,10 @@ fn in_order(
     }
     let mut ordered: Vec<(u64, u64, BlockRequest)> = Vec::with_capacity(blocks.len());
     let (mut last, mut time) = (base.number, base.timestamp);
-    for block in blocks {
-        let overrides = block.block_overrides.as_ref().map(|overrides| &overrides.header);
-        let number = overrides.and_then(|overrides| overrides.number);
+    let mut blocks = blocks.into_iter();
+    let time_of = |block: &BlockRequest| block.block_overrides.as_ref()?.header.time;
+    while let Some(block) = blocks.next() {
+        let number = block.block_overrides.as_ref().and_then(|overrides| overrides.header.number);
         let number = number.map_or(last + 1, |number| number.saturating_to());
         if number <= last {
             let text = format!("block numbers must be in order: {number} <= {last}");
@@ -183,17 +190,17 @@ fn in_order(
         if number - base.number > MAX_SIMULATE_BLOCKS {
             return Err(refused(code::TOO_MUCH, "too many blocks"));
         }
-        for between in last + 1..number {
-            time = time.saturating_add(BLOCK_SECONDS);
-            ordered.push((between, time, BlockRequest::default()));
-        }
-        let wanted = overrides.and_then(|overrides| overrides.time);
-        let wanted = wanted.unwrap_or(time.saturating_add(BLOCK_SECONDS));
-        if wanted <= time {
-            let text = format!("block timestamps must be in order: {wanted} <= {time}");
+        let latest = once(&block).chain(blocks.as_slice()).find_map(time_of).unwrap_or(u64::MAX);
+        if latest < time {
+            let text = format!("block timestamps must be in order: {latest} < {time}");
             return Err(refused(code::BLOCK_TIMESTAMP, text));
         }
-        (last, time) = (number, wanted);
+        let after = |time: u64| time.saturating_add(step).min(latest);
+        for between in last + 1..number {
+            time = after(time);
+            ordered.push((between, time, BlockRequest::default()));
+        }
+        (last, time) = (number, time_of(&block).unwrap_or_else(|| after(time)));
         ordered.push((number, time, block));
     }
     Ok(ordered)
@@ -327,11 +334,14 @@ impl Simulation {
             .build_typed_simulate_transaction()
             .map_err(|error| refused(INVALID, error.to_string()))?;
 
-        let inspector = LogsWithTransfers::new(self.transfers);
+        let inspector = LogsWithTransfers::default();
         let mut evm = self.precompiles.inspected(&mut self.database, env.clone(), inspector);
+        // An inspector slows every instruction.
+        evm.set_inspector_enabled(self.transfers);
         let done = evm.transact(tx.clone());
-        let logs = evm.into_inner().inspector.into_logs();
+        let traced = evm.into_inner().inspector.into_logs();
         let done = done.map_err(|error| invalid(error, &tx, &env))?;
+        let logs = if self.transfers { traced } else { done.result.logs().to_vec() };
         commit(&mut self.database, done.state);
 
         let gas_used = done.result.tx_gas_used();

@@ -1,6 +1,6 @@
 //! Forks by time: what the genesis may say, and what each changes for blocks and questions.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use alloy_consensus::TxEip1559;
 use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
@@ -160,7 +160,7 @@ async fn simulated_blocks_call_the_system_contracts_that_a_chain_has() {
         serde_json::json!({ "blockOverrides": { "time": U256::from(time) }, "calls": [call] })
     });
     let payload = serde_json::from_value(serde_json::json!({ "blockStateCalls": blocks })).unwrap();
-    let simulated = node.reader().simulate(0, payload, 0, u32::MAX).unwrap();
+    let simulated = node.reader().simulate(0, payload, Duration::ZERO, 0, u32::MAX).unwrap();
     assert_eq!(simulated.iter().map(|it| it.calls[0].status).collect::<Vec<_>>(), [true, true]);
 }
 

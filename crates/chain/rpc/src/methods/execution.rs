@@ -85,6 +85,7 @@ pub(crate) async fn simulate(
     let at = context.state_at(args.block(1)?).await?;
     drop(args);
     let RpcLimits { call_gas, answer_bytes, .. } = context.services.limits;
+    let block_time = context.services.info.block_time.now();
     let full = payload.return_full_transactions;
     let shown = move |simulated: ande_execution::SimulatedBlock| {
         let ande_execution::SimulatedBlock { header, transactions, senders, calls, withdrawals } =
@@ -96,7 +97,7 @@ pub(crate) async fn simulate(
     };
     context
         .read_heavy(move |evm| {
-            evm.simulate(at.number, payload, call_gas, answer_bytes)?
+            evm.simulate(at.number, payload, block_time, call_gas, answer_bytes)?
                 .into_iter()
                 .map(shown)
                 .collect()
