@@ -2,6 +2,7 @@
 
 use std::{num::NonZeroUsize, sync::Arc};
 
+use ande_primitives::fees::FeeSchedule;
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -15,16 +16,36 @@ pub(crate) struct Paid {
     pub(crate) gas: u64,
 }
 
-/// Tips of blocks, which never change, and the last result of sampling them.
+/// The lower bound of every suggestion.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LeastTip {
+    /// In wei per gas.
+    pub(crate) tip: u128,
+    /// Whether the fee rules apply to the next block.
+    pub(crate) has_floor: bool,
+}
+
+/// Everything that a [`LeastTip`] depends on.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct FeeInputs {
+    pub(crate) head: u64,
+    /// The Unix time in seconds.
+    pub(crate) now: u64,
+    pub(crate) schedule: FeeSchedule,
+}
+
+/// Tips of blocks, which never change, the last result of sampling them, and the last lower bound.
 #[derive(Debug)]
 pub(crate) struct FeeCache {
     pub(crate) paid: Mutex<LruCache<u64, Arc<[Paid]>>>,
     /// By the latest block and by whether fees are on.
     pub(crate) sampled: Mutex<Option<((u64, bool), u128)>>,
+    pub(crate) least: Mutex<Option<(FeeInputs, LeastTip)>>,
 }
 
 impl Default for FeeCache {
     fn default() -> Self {
-        Self { paid: Mutex::new(LruCache::new(CACHED_BLOCKS)), sampled: Mutex::default() }
+        let paid = Mutex::new(LruCache::new(CACHED_BLOCKS));
+        Self { paid, sampled: Mutex::default(), least: Mutex::default() }
     }
 }

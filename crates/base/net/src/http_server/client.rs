@@ -36,6 +36,8 @@ pub(crate) struct Link {
     pub(crate) ends_with_head: AtomicBool,
     /// Set from the handshake request on.
     pub(crate) websocket: OnceLock<WebSocket>,
+    /// See [`Client::is_moved`].
+    pub(crate) is_moved: AtomicBool,
     slot: Slot,
     address: Option<Arc<Usage>>,
     allowance: Arc<AtomicUsize>,
@@ -53,9 +55,15 @@ impl Link {
             first_stream: Arc::new(Semaphore::new(1)),
             ends_with_head: AtomicBool::new(false),
             websocket: OnceLock::new(),
+            is_moved: AtomicBool::new(false),
             address,
             allowance: Arc::default(),
         })
+    }
+
+    /// Returns whether the connection has a slot that newer connections cannot take.
+    pub(crate) fn is_within_limits(&self) -> bool {
+        self.slot.exceeded_limit().is_none()
     }
 }
 
@@ -100,6 +108,13 @@ impl Client {
     #[must_use]
     pub fn exceeded_limit(&self) -> Option<Shed> {
         self.link.slot.exceeded_limit()
+    }
+
+    /// Returns whether the connection has left the server's runtime for the one that
+    /// [`Answer::runtime_for`](super::Answer::runtime_for) chose.
+    #[must_use]
+    pub fn is_moved(&self) -> bool {
+        self.link.is_moved.load(SeqCst)
     }
 
     /// Moves the connection to a slot of `identity`, which clients cannot take. The caller has authenticated it.

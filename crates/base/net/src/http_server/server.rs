@@ -21,8 +21,14 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto,
 };
-use tokio::net::{TcpListener, TcpStream};
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    runtime::Handle,
+};
+use tokio_util::{
+    sync::CancellationToken,
+    task::{AbortOnDropHandle, TaskTracker},
+};
 use tower::ServiceExt as _;
 
 use crate::http_server::{
@@ -42,12 +48,20 @@ const BUFFER_BYTES: usize = 32 << 10;
 /// Unread request bytes of an HTTP/2 connection: the protocol's initial window. hyper's default is
 /// 1 MiB.
 const WINDOW_BYTES: u32 = 65_535;
+/// Maximum number of bytes that [`Answer::runtime_for`] sees.
+const START_BYTES: usize = 16;
 
 /// The request handler of a server.
 pub trait Answer: Send + Sync + 'static {
     /// The request also has `client` among its extensions. A WebSocket handshake has the
     /// [`Unsent`](crate::http_server::Unsent) and the [`Hangup`](crate::http_server::Hangup) of its connection there too.
     fn answer(&self, request: Request, client: &Client) -> impl Future<Output = Response> + Send;
+
+    /// Returns the runtime for a connection whose first bytes are `start`, if it is not that of the
+    /// server. The connection's requests then need no handover between threads.
+    fn runtime_for(&self, _start: &[u8]) -> Option<&Handle> {
+        None
+    }
 }
 
 impl Answer for Router {
@@ -109,8 +123,37 @@ impl<A: Answer> Running<A> {
             // Responses are small and complete, so Nagle's algorithm would only add 40 ms.
             let _ = stream.set_nodelay(true);
             let usage = self.capacity.addresses.usage(address.ip());
-            tasks.spawn(self.clone().serve(stream, Link::new(self.capacity.clone(), usage)));
+            tasks.spawn(self.clone().assign(stream, Link::new(self.capacity.clone(), usage)));
         }
+    }
+
+    /// Waits for the first bytes of a connection, and serves it on the runtime that they select.
+    async fn assign(self: Arc<Self>, stream: TcpStream, link: Arc<Link>) {
+        let mut start = [0; START_BYTES];
+        let length = tokio::select! {
+            peeked = stream.peek(&mut start) => peeked.unwrap_or_default(),
+            () = tokio::time::sleep(self.unused_timeout()) => return,
+            () = link.abort.cancelled() => return,
+            () = self.shutdown.cancelled() => return,
+        };
+        // A connection beyond the limits must be rejected or evicted even if other threads are busy.
+        let runtime = self.front.runtime_for(&start[..length]).filter(|_| link.is_within_limits());
+        let runtime = runtime.filter(|runtime| runtime.id() != Handle::current().id());
+        let Some(runtime) = runtime.cloned() else { return self.serve(stream, link).await };
+        link.is_moved.store(true, Ordering::SeqCst);
+        // The socket moves too, or this runtime's threads would still wake for each request.
+        let Ok(stream) = stream.into_std() else { return };
+        let serving = runtime.spawn(async move {
+            if let Ok(stream) = TcpStream::from_std(stream) {
+                self.serve(stream, link).await;
+            }
+        });
+        drop(AbortOnDropHandle::new(serving).await);
+    }
+
+    /// Returns the time after which a connection without any request is closed.
+    fn unused_timeout(&self) -> Duration {
+        IDLE_TIMEOUT.max(self.capacity.limits.head_timeout)
     }
 
     async fn serve(self: Arc<Self>, stream: TcpStream, link: Arc<Link>) {
@@ -130,7 +173,7 @@ impl<A: Answer> Running<A> {
         let limits = &self.capacity.limits;
         // hyper waits without a timeout for the first request of an HTTP/2 connection.
         let never_used = async {
-            tokio::time::sleep(IDLE_TIMEOUT.max(limits.head_timeout)).await;
+            tokio::time::sleep(self.unused_timeout()).await;
             !was_used.load(Ordering::Relaxed)
         };
         let mut builder = auto::Builder::new(TokioExecutor::new());

@@ -84,6 +84,13 @@ impl EvmReader {
         Ok(account.unwrap_or_default())
     }
 
+    /// Returns the result of [`account`](Self::account) if it needs no disk read. An async task may
+    /// call this method.
+    #[must_use]
+    pub fn account_in_memory(&self, at: u64, address: Address) -> Option<Account> {
+        self.chain.store.account_in_memory(at, address)
+    }
+
     /// The code of an account after block `at`.
     ///
     /// # Errors

@@ -298,6 +298,15 @@ impl StateStore {
         Ok(StateView::historic(meta, view, Arc::clone(shared)))
     }
 
+    /// Returns an account after a block, empty if it does not exist, or `None` if only the disk has
+    /// the answer. This method does not block.
+    pub(crate) fn account_in_memory(&self, number: u64, address: Address) -> Option<Account> {
+        let key = keccak256(address);
+        let chain = self.inner.shared.chain.try_read()?;
+        let leaf = chain.recent(number)?.world.accounts().find(&key).ok()?;
+        Some(leaf.map(|leaf| leaf.account).unwrap_or_default())
+    }
+
     /// Returns a proof against the state root of a block.
     ///
     /// # Errors

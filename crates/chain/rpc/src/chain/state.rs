@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use alloy::eips::BlockNumberOrTag;
-use ande_execution::{EvmReader, IndexedReceipts, ReadError, StoredReceipts};
+use alloy_primitives::Address;
+use ande_execution::{EvmReader, IndexedReceipts, ReadError, StoredReceipts, state::Account};
 
 use super::Reference;
 use crate::{RpcError, context::Context};
@@ -31,6 +32,15 @@ impl Context {
         let pending = reference == Reference::Block(BlockNumberOrTag::Pending);
         let height = self.eth_height(reference).await?.ok_or_else(RpcError::header_not_found)?;
         Ok(StateAt { number: height.0, pending })
+    }
+
+    /// Returns an account after block `number`. A lookup in memory takes less time than the handover
+    /// to a thread that may block.
+    pub(crate) async fn account(&self, number: u64, address: Address) -> Result<Account, RpcError> {
+        match self.evm()?.account_in_memory(number, address) {
+            Some(account) => Ok(account),
+            None => self.read(move |evm| Ok(evm.account(number, address)?)).await,
+        }
     }
 
     /// A read of microseconds.

@@ -11,15 +11,12 @@ use alloy_primitives::{U64, U256};
 use ande_execution::{IndexedReceipts, is_full};
 use ande_primitives::Height;
 
-use super::{
-    args::{Args, missing},
-    least_tip::LeastTip,
-};
+use super::args::{Args, missing};
 use crate::{
     RpcError,
     chain::{Body, Reference, envelope},
     context::Context,
-    fee_cache::Paid,
+    fee_cache::{LeastTip, Paid},
 };
 
 /// Most blocks of one history, as in geth.
@@ -133,7 +130,7 @@ pub(crate) async fn gas_price(context: Arc<Context>, _: Args) -> Result<U256, Rp
 /// Returns a gas price that suffices for the next block, and for `eth_call` in the latest one.
 pub(super) async fn suggested_price(context: &Context) -> Result<u128, RpcError> {
     let tip = suggested_tip(context).await?;
-    let next = context.read(|evm| Ok(evm.next_base_fee())).await?;
+    let next = context.evm()?.next_base_fee();
     let head = context.sealed(context.heads().latest).await?;
     let latest = head.and_then(|sealed| sealed.header.base_fee_per_gas).unwrap_or_default();
     Ok(tip.saturating_add(u128::from(next.max(latest))))

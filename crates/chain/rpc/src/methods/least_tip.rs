@@ -4,24 +4,29 @@ use ande_execution::{EvmReader, ReadError};
 use ande_primitives::fees::Pricing;
 use ande_util::clock::now_ms;
 
-use crate::{RpcError, context::Context};
-
-/// The lower bound of every suggestion. It changes with time, so it must not be cached by block.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct LeastTip {
-    /// In wei per gas.
-    pub(super) tip: u128,
-    /// Whether the fee rules apply to the next block.
-    pub(super) has_floor: bool,
-}
+use crate::{
+    RpcError,
+    context::Context,
+    fee_cache::{FeeInputs, LeastTip},
+};
 
 impl LeastTip {
     pub(super) async fn read(context: &Context) -> Result<Self, RpcError> {
         let least = Self { tip: context.services.limits.min_tip, has_floor: false };
-        if context.evm()?.fee_schedule().enabled().next().is_none() {
+        let evm = context.evm()?;
+        let (now, schedule) = (now_ms() / 1_000, evm.fee_schedule());
+        if schedule.enabled().next().is_none() {
             return Ok(least);
         }
-        context.read(move |evm| Ok(least.with_fees(evm, now_ms() / 1_000)?)).await
+        let inputs = FeeInputs { head: evm.head().number, now, schedule };
+        if let Some((known, least)) = &*context.fees.least.lock()
+            && *known == inputs
+        {
+            return Ok(*least);
+        }
+        let least = context.read(move |evm| Ok(least.with_fees(evm, now)?)).await?;
+        *context.fees.least.lock() = Some((inputs, least));
+        Ok(least)
     }
 
     /// Raises the tip so that a transaction also survives the entries of `config.fees` that apply

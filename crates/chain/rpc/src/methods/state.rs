@@ -16,7 +16,7 @@ const MAX_KEYS: usize = 1024;
 pub(crate) async fn get_balance(context: Arc<Context>, args: Args) -> Result<U256, RpcError> {
     let address: Address = args.required(0)?;
     let at = context.state_at(args.block(1)?).await?;
-    context.read(move |evm| Ok(evm.account(at.number, address)?.balance)).await
+    Ok(context.account(at.number, address).await?.balance)
 }
 
 pub(crate) async fn get_transaction_count(
@@ -34,13 +34,13 @@ pub(super) async fn nonce(
     address: Address,
     at: StateAt,
 ) -> Result<u64, RpcError> {
+    if !at.pending {
+        return Ok(context.account(at.number, address).await?.nonce);
+    }
     let ingress = context.services.ingress.clone();
     // In one read: the nonce of a busy sender would rise during each wait for another.
     let nonce = context.read(move |evm| {
         let mut nonce = evm.account(at.number, address)?.nonce;
-        if !at.pending {
-            return Ok(nonce);
-        }
         loop {
             let next = ingress.next_nonce(address, nonce);
             // A block may have taken transactions out of the pool since the state was read.

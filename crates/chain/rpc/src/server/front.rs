@@ -1,14 +1,21 @@
 //! Assigns requests to routes and to threads.
 
-use std::sync::Arc;
+use std::{
+    panic::AssertUnwindSafe,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+};
 
 use ande_net::http_server::{Answer, Client, Shed};
 use axum::{
     Router,
     extract::Request,
-    http::StatusCode,
+    http::{HeaderValue, StatusCode, header},
     response::{IntoResponse as _, Response},
 };
+use futures::FutureExt as _;
 use tokio::runtime::Handle;
 use tokio_util::task::AbortOnDropHandle;
 use tower::{Service, ServiceExt as _};
@@ -18,6 +25,8 @@ use crate::context::Context;
 
 /// Path of JSON-RPC.
 const RPC_PATH: &str = "/";
+/// The first bytes of a JSON-RPC request over HTTP/1.
+const RPC_REQUEST_START: &[u8] = b"POST / ";
 /// How the paths for other nodes begin.
 const PEER_PATHS: &str = "/peer/";
 /// Liveness probes, which must not fail because of clients: a supervisor would restart the validator.
@@ -33,6 +42,8 @@ pub(super) struct Front<R> {
     /// Where the requests of clients run.
     pub(super) clients: Handle,
     pub(super) context: Arc<Context>,
+    /// Whether a proxy has sent a client's call and a peer's request over one connection.
+    pub(super) has_shared_connections: AtomicBool,
 }
 
 impl<R> Answer for Front<R>
@@ -42,8 +53,15 @@ where
 {
     async fn answer(&self, request: Request, client: &Client) -> Response {
         let path = request.uri().path();
-        let mut response = if path.starts_with(PEER_PATHS) || LIVENESS_PATHS.contains(&path) {
-            let Ok(response) = self.routes.clone().oneshot(request).await;
+        let is_peer = path.starts_with(PEER_PATHS);
+        let mut response = if is_peer || LIVENESS_PATHS.contains(&path) {
+            let Ok(mut response) = self.routes.clone().oneshot(request).await;
+            if is_peer && client.is_moved() && response.status().is_success() {
+                self.has_shared_connections.store(true, Relaxed);
+                response
+                    .headers_mut()
+                    .insert(header::CONNECTION, HeaderValue::from_static("close"));
+            }
             response
         } else if let Some(limit) = client.exceeded_limit() {
             reject(&self.context, limit)
@@ -56,6 +74,15 @@ where
         response_headers::add(&self.context, &mut response);
         response
     }
+
+    /// Validators and probes send no JSON-RPC on their connections, so a connection that begins with a
+    /// call belongs to a client. Behind a proxy that shares its connections between clients and peers,
+    /// every connection stays on the threads of the peers.
+    fn runtime_for(&self, start: &[u8]) -> Option<&Handle> {
+        let is_client =
+            start.starts_with(RPC_REQUEST_START) && !self.has_shared_connections.load(Relaxed);
+        is_client.then_some(&self.clients)
+    }
 }
 
 impl<R> Front<R> {
@@ -66,9 +93,14 @@ impl<R> Front<R> {
     ) -> Response {
         let context = self.context.clone();
         let work = client.caller().scope(async move { context.turns.in_turns(work).await });
-        match AbortOnDropHandle::new(self.clients.spawn(work)).await {
-            Ok(Ok(response)) => response,
-            Err(_) => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
+        let response = if client.is_moved() {
+            AssertUnwindSafe(Box::pin(work)).catch_unwind().await.ok()
+        } else {
+            AbortOnDropHandle::new(self.clients.spawn(work)).await.ok()
+        };
+        match response {
+            Some(Ok(response)) => response,
+            None => StatusCode::INTERNAL_SERVER_ERROR.into_response(),
         }
     }
 }

@@ -47,7 +47,13 @@ pub fn serve_ops(
         .with_state(context.clone())
         .layer(timeout(&limits));
     let rpc = page::before(ServiceBuilder::new().layer(timeout(&limits)).service(rpc));
-    let front = Front { rpc, routes, clients: Handle::current(), context };
+    let front = Front {
+        rpc,
+        routes,
+        clients: Handle::current(),
+        context,
+        has_shared_connections: false.into(),
+    };
     Ok(serve(vec![listener], front, sessions, OPS_CONNECTIONS, Gauge::default(), shutdown))
 }
 

@@ -63,7 +63,7 @@ pub fn serve_public(
         .layer(cors.clone())
         .merge(peer.layer(from_fn_with_state(context.clone(), around_peer_request)));
     let rpc = ServiceBuilder::new().layer(cors).layer(timeout(&limits)).service(rpc);
-    let front = Front { rpc, routes, clients, context };
+    let front = Front { rpc, routes, clients, context, has_shared_connections: false.into() };
     Ok(serve(listeners, front, sessions, limits.connections, open, shutdown))
 }
 

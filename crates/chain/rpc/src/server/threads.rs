@@ -1,7 +1,8 @@
 //! The threads of the public listeners.
 //!
 //! Clients can keep any number of tasks busy, and a tokio task waits behind all earlier ones. So the listeners use two
-//! runtimes beside that of consensus: one for sockets and peer requests, and one for the requests of clients.
+//! runtimes beside that of consensus: one for new connections and peer requests, and one for the requests of clients.
+//! A connection that begins with a JSON-RPC call moves to the second runtime with its socket.
 
 use std::{
     io,
