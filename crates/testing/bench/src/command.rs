@@ -7,7 +7,7 @@ use eyre::Result;
 
 use crate::{
     compare, contracts, data, failover, options::Options, overload, sets, slow_senders, soak,
-    states, worst_cases,
+    states, wan, worst_cases,
 };
 
 /// Parses the command line, measures, and returns the exit code.
@@ -17,6 +17,9 @@ pub(crate) fn main() -> ExitCode {
     let run = || -> Result<()> {
         if options.failover.is_some() {
             failover::enter_network()?;
+        }
+        if options.wan.wan {
+            wan::enter_namespace()?;
         }
         tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -41,6 +44,8 @@ async fn run(options: &Options) -> Result<()> {
         soak::run(options, minutes, dir.path(), &say).await
     } else if let Some(times) = options.failover {
         failover::run(options, times, dir.path(), &say).await
+    } else if options.wan.wan {
+        wan::run(options, dir.path(), &say).await
     } else if !options.sets.is_empty() {
         sets::run(options, dir.path(), &say).await
     } else if options.worst_cases.worst_cases {

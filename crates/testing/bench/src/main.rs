@@ -6,6 +6,7 @@
 //! | `options`, `command` | the command line, and which measurement it asks for |
 //! | `contracts` | the default benchmark: gas per second on published contracts, and reads |
 //! | `compare`, `soak`, `overload`, `slow_senders`, `states`, `failover`, `data`, `sets` | the other measurements |
+//! | `wan` | the latency of validators that are far apart |
 //! | `worst_cases` | the cost of the worst request for every RPC method |
 //! | `target` | what is measured: nodes or anvil |
 //! | `drive`, `pacing` | sends transactions and watches until they are in blocks |
@@ -40,6 +41,7 @@ mod steps;
 mod target;
 mod token;
 mod validators;
+mod wan;
 mod worst_cases;
 
 /// The allocator of packaged nodes, because `data` and the execution bound run in this process.

@@ -33,19 +33,21 @@ use crate::contracts::{
                   cargo xtask bench --worst-cases --methods ots_,eth_getProof\n  \
                   cargo xtask bench --start\n  cargo xtask bench --start --blocks 100000,1000000\n  \
                   cargo xtask bench --sets 4,8,16,32 --block-time-ms 8000\n  \
-                  cargo xtask bench --failover 30 --block-time-ms 200"
+                  cargo xtask bench --failover 30 --block-time-ms 200\n  \
+                  cargo xtask bench --wan --cases light,large --delays 50 --loss 0.1"
 )]
 pub(crate) struct Options {
     /// Transactions of each burst [default: --mgas for contracts, and 60000 for transfers].
     #[arg(long, value_parser = RangedU64ValueParser::<usize>::new().range(1..))]
     pub(crate) transactions: Option<usize>,
-    /// Repeats of the contract benchmark and of the starts of --start. The tables show medians.
+    /// Repeats of the contract benchmark, of --wan and of the starts of --start. The tables show medians.
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u16).range(1..))]
     pub(crate) repeats: u16,
     /// Validators of the cluster.
     #[arg(long, default_value_t = 4)]
     pub(crate) validators: usize,
-    /// Time between blocks, milliseconds [default: 200 for the contract benchmark, otherwise 500].
+    /// Time between blocks, milliseconds [default: 200 for the contract benchmark, that of a new
+    /// network for --wan, otherwise 500].
     #[arg(long)]
     pub(crate) block_time_ms: Option<u64>,
     /// Maximum blobs per batch, which determines the maximum block size [default: the highest value
@@ -133,6 +135,8 @@ pub(crate) struct Options {
     pub(crate) contracts: ContractOptions,
     #[command(flatten)]
     pub(crate) worst_cases: crate::worst_cases::WorstCaseOptions,
+    #[command(flatten)]
+    pub(crate) wan: crate::wan::WanOptions,
 }
 
 /// The environment variable that sets a configuration key.

@@ -19,7 +19,7 @@ use crate::{
     drive::{Drive, drive},
     options::Options,
     signed::{Work, sign_all},
-    target::Target,
+    target::{DEFAULT_L1_PACE, Target},
 };
 
 /// Most transactions in a second and in a block, so that slower blocks leave the machine more time; and how many blocks.
@@ -27,12 +27,6 @@ const PER_SECOND: u32 = 20;
 const PER_BLOCK: f64 = 80.0;
 const BLOCKS: u32 = 10;
 const LIMIT: Duration = Duration::from_secs(300);
-/// The settlement chain is asked as by default; batches come soon enough for a short run.
-const SETTINGS: [(&str, &str); 3] = [
-    ("ANDE_L1__IDLE_INTERVAL_MS", "2000"),
-    ("ANDE_L1__POLL_INTERVAL_MS", "2000"),
-    ("ANDE_BATCHER__INTERVAL_MS", "12000"),
-];
 
 #[derive(Debug, Serialize)]
 struct Row {
@@ -57,7 +51,7 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     for &validators in &options.sets {
         say(&format!("{validators} validators"));
         let dir = dir.join(validators.to_string());
-        let mut target = Target::start(&dir, validators.into(), options, &SETTINGS).await?;
+        let mut target = Target::start(&dir, validators.into(), options, &DEFAULT_L1_PACE).await?;
         let row = measure(options, &mut target, validators).await;
         target.stop().await?;
         rows.push(row?);

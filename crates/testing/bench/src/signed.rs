@@ -16,6 +16,8 @@ const FEE_WEI: u128 = 20_000_000_000;
 pub(crate) const TIP_WEI: u128 = 1_000_000_000;
 /// Bytes of [`Work::Data`].
 const DATA: usize = 1024;
+/// The minimum gas of a zero byte of calldata (EIP-7623).
+const ZERO_BYTE_GAS: u64 = 10;
 
 sol! {
     function move(address to, uint256 amount) external;
@@ -28,6 +30,8 @@ pub(crate) enum Work {
     Transfer,
     /// As that, with data that nobody reads: it takes more room in blocks than time.
     Data,
+    /// One wei with this many zero bytes of calldata.
+    Calldata(usize),
     /// Tokens of this contract.
     Token(Address),
     /// One wei to an account of a large state, or a new value for a slot, at random.
@@ -122,6 +126,9 @@ fn sign(
     let (to, value, input, gas_limit) = match work {
         Work::Transfer => (to, U256::from(1), Bytes::new(), 21_000),
         Work::Data => (to, U256::from(1), vec![0; DATA].into(), 80_000),
+        Work::Calldata(bytes) => {
+            (to, U256::from(1), vec![0; bytes].into(), 21_000 + ZERO_BYTE_GAS * bytes as u64)
+        }
         Work::Anywhere(size) => {
             let random = keccak256(number.to_be_bytes());
             let index = u64::from_be_bytes(random[..8].try_into()?);

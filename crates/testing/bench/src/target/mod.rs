@@ -33,6 +33,12 @@ pub(crate) const NODE_LIMITS: [(&str, &str); 4] = [
     ("ANDE_POOL__MAX_PER_SENDER", "4096"),
     ("ANDE_RPC__LOGS", "1000000"),
 ];
+/// The nodes poll L1 as often as by default, and post batches soon enough for a short run.
+pub(crate) const DEFAULT_L1_PACE: [(&str, &str); 3] = [
+    ("ANDE_L1__IDLE_INTERVAL_MS", "2000"),
+    ("ANDE_L1__POLL_INTERVAL_MS", "2000"),
+    ("ANDE_BATCHER__INTERVAL_MS", "12000"),
+];
 
 /// Which chain is measured.
 #[derive(Clone, Copy, Debug)]

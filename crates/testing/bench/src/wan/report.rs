@@ -1,0 +1,101 @@
+//! The figures of the WAN benchmark, as tables and as JSON.
+
+use std::fmt;
+
+use serde::Serialize;
+
+use super::{faults::Fault, options::Case};
+use crate::report::median;
+
+/// The figures of a load.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(super) struct Figures {
+    /// The time from sending a transaction to its certified receipt.
+    pub(super) p50_ms: f64,
+    pub(super) p99_ms: f64,
+    /// The mean time from a block's timestamp until its proposer announces it as certified.
+    pub(super) certificate_ms: f64,
+    /// The mean time between blocks.
+    pub(super) interval_ms: f64,
+    pub(super) block_kb: f64,
+    /// The traffic that one validator sends to the others for one block, with IP and TCP headers.
+    pub(super) sent_kb: f64,
+    /// The CPU time of one validator for one block.
+    pub(super) cpu_ms: f64,
+    pub(super) blocks: usize,
+    pub(super) lost_rounds: u32,
+}
+
+impl Figures {
+    /// Returns the sums of the counts, and the medians of all other figures.
+    pub(super) fn of_repeats(repeats: &[Self]) -> Self {
+        let middle = |figure: fn(&Self) -> f64| median(repeats.iter().map(figure));
+        Self {
+            p50_ms: middle(|it| it.p50_ms),
+            p99_ms: middle(|it| it.p99_ms),
+            certificate_ms: middle(|it| it.certificate_ms),
+            interval_ms: middle(|it| it.interval_ms),
+            block_kb: middle(|it| it.block_kb),
+            sent_kb: middle(|it| it.sent_kb),
+            cpu_ms: middle(|it| it.cpu_ms),
+            blocks: repeats.iter().map(|it| it.blocks).sum(),
+            lost_rounds: repeats.iter().map(|it| it.lost_rounds).sum(),
+        }
+    }
+}
+
+#[derive(Debug, Serialize)]
+pub(super) struct Row {
+    pub(super) case: Case,
+    pub(super) validators: usize,
+    /// The one-way delay, unless the distances are unequal.
+    pub(super) delay_ms: Option<u16>,
+    /// Four delays plus half the configured block time.
+    pub(super) limit_ms: Option<u128>,
+    #[serde(flatten)]
+    pub(super) figures: Figures,
+}
+
+/// The longest time without a block in each repeat of a fault.
+#[derive(Debug, Serialize)]
+pub(super) struct FaultRow {
+    pub(super) fault: Fault,
+    pub(super) gaps_ms: Vec<u64>,
+}
+
+#[derive(Debug, Default, Serialize)]
+pub(super) struct Report {
+    pub(super) loads: Vec<Row>,
+    pub(super) faults: Vec<FaultRow>,
+}
+
+const HEAD: &str = "                  to the receipt, ms    block, ms         per block and validator
+case   nodes delay  limit    p50    p99  certified interval  block kB  sent kB  CPU ms  blocks  lost rounds";
+
+impl fmt::Display for Report {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.loads.is_empty() {
+            writeln!(f, "{HEAD}")?;
+        }
+        self.loads.iter().try_for_each(|row| writeln!(f, "{row}"))?;
+        for FaultRow { fault, gaps_ms } in &self.faults {
+            let middle = median(gaps_ms.iter().map(|gap| *gap as f64));
+            let longest = gaps_ms.iter().max().unwrap_or(&0);
+            write!(f, "\n{fault:?} proposer: no block for {middle} ms, at most {longest} ms")?;
+        }
+        Ok(())
+    }
+}
+
+impl fmt::Display for Row {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Figures { p50_ms, p99_ms, certificate_ms, interval_ms, .. } = self.figures;
+        let Figures { block_kb, sent_kb, cpu_ms, blocks, lost_rounds, .. } = self.figures;
+        let case = format!("{:?}", self.case).to_lowercase();
+        let [delay, limit] = [self.delay_ms.map(u128::from), self.limit_ms]
+            .map(|value| value.map_or_else(|| "-".to_owned(), |value| value.to_string()));
+        write!(f, "{case:<6} {:>5} {delay:>5} {limit:>6}", self.validators)?;
+        write!(f, " {p50_ms:>6.0} {p99_ms:>6.0} {certificate_ms:>10.0} {interval_ms:>8.0}")?;
+        write!(f, " {block_kb:>9.0} {sent_kb:>8.0} {cpu_ms:>7.1} {blocks:>7} {lost_rounds:>12}")
+    }
+}
