@@ -13,6 +13,9 @@ use crate::{BftConfig, Timing};
 
 /// Twice the time in which peers tell each other what messages they have.
 const SLOW_BLOCKS: Duration = Duration::from_secs(2);
+/// The time in which a peer on another continent says that it has a part. A shorter delay would relay
+/// every block to all peers again.
+const MAX_FORWARDING_DELAY: Duration = Duration::from_millis(250);
 
 /// The protocols of an engine, and the limits of its connections.
 pub(super) fn config(engine: &BftConfig) -> Config {
@@ -83,7 +86,7 @@ fn mesh(block_time: Duration) -> GossipSubConfig {
 /// arrives that much later.
 pub(super) fn forwarding_delay(timing: Timing) -> Duration {
     if timing.block_time < SLOW_BLOCKS {
-        timing.block_time.min(timing.propose_timeout) / 5
+        MAX_FORWARDING_DELAY.min(timing.propose_timeout / 5)
     } else {
         Duration::ZERO
     }
@@ -104,7 +107,7 @@ mod tests {
 
     #[test]
     fn parts_wait_only_in_a_mesh_and_well_within_a_proposal() {
-        for millis in [[1_000, 3_000, 200], [1_000, 500, 100], [2_000, 3_000, 0]] {
+        for millis in [[250, 3_000, 250], [1_000, 500, 100], [2_000, 3_000, 0]] {
             let [block_time, propose_timeout, delay] = millis.map(Duration::from_millis);
             assert_eq!(
                 forwarding_delay(Timing { propose_timeout, ..Timing::usual(block_time) }),

@@ -57,7 +57,8 @@ impl Flooder {
         let (keys, proof) = (keypair(&engine.node_key)?, Bytes::from_static(b"proof"));
         let identity = NetworkIdentity::new_validator("flooder".into(), keys, String::new(), proof);
         let (config, rates) = (config(engine), Rates::new(engine));
-        let mut swarm = swarm::listen(&config, rates, &identity, &mut Default::default())?;
+        let mut swarm =
+            swarm::listen(&config, rates, Default::default(), &identity, &mut Default::default())?;
         let mut peers: Vec<(PeerId, SocketAddr)> = Vec::new();
         for (node, address) in targets {
             let peer = peer_id(*node)?.to_libp2p();

@@ -16,6 +16,7 @@ mod forwarding;
 mod gossip;
 mod handshakes;
 mod inbound;
+mod keep_warm;
 mod key_proofs;
 mod message;
 mod metered;

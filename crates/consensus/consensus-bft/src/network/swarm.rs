@@ -20,7 +20,12 @@ use malachitebft_network::{
 };
 
 use super::{
-    gossip::gossip, handshakes::advertised_name, metered::MeteredGossip, rates::Rates, slots::Slots,
+    gossip::gossip,
+    handshakes::advertised_name,
+    keep_warm::{KeepWarm, Warmth},
+    metered::MeteredGossip,
+    rates::Rates,
+    slots::Slots,
 };
 
 pub(super) type Swarm = libp2p::Swarm<Behaviour>;
@@ -40,6 +45,7 @@ pub(super) struct Behaviour {
 pub(super) fn listen(
     config: &Config,
     rates: Rates,
+    warmth: Warmth,
     identity: &NetworkIdentity,
     registry: &mut Registry,
 ) -> Result<Swarm, BoxError> {
@@ -58,7 +64,8 @@ pub(super) fn listen(
     let transport = sockets()
         .upgrade(Version::V1Lazy)
         .authenticate(noise::Config::new(&identity.keypair)?)
-        .multiplex(yamux::Config::default());
+        .multiplex(yamux::Config::default())
+        .map(move |(peer, muxer), _| (peer, KeepWarm::new(muxer, warmth)));
     let mut swarm = SwarmBuilder::with_existing_identity(identity.keypair.clone())
         .with_tokio()
         .with_other_transport(|_| transport)?

@@ -30,9 +30,10 @@ use tracing::{Instrument as _, debug, error, warn};
 
 use super::{
     admission::Envelope,
-    forwarding::{HeldParts, Received},
+    forwarding::{HeldParts, LARGE, Received},
     handshakes::Handshakes,
     inbound::{Inbound, Policy},
+    keep_warm::Warmth,
     peers::{Due, Peers},
     rejection::Rejection,
     status_pace::StatusPace,
@@ -56,8 +57,9 @@ pub(super) fn start(
     policy: Policy,
     registry: &SharedRegistry,
 ) -> Result<Handle, BoxError> {
+    let warmth = Warmth::default();
     let mut swarm = registry.with_prefix(METRICS_PREFIX, |it| {
-        swarm::listen(&config, policy.rates.clone(), identity, it)
+        swarm::listen(&config, policy.rates.clone(), warmth.clone(), identity, it)
     })?;
     let me = engine_id(swarm.local_peer_id());
     let mut traffic = Traffic {
@@ -69,6 +71,7 @@ pub(super) fn start(
         answers: HashMap::new(),
         held: HeldParts::new(forwarding_delay),
         status_pace: StatusPace::default(),
+        warmth,
         inbound: Inbound::new(policy),
     };
     traffic.ask_for_statuses();
@@ -87,6 +90,7 @@ pub(super) struct Traffic {
     answers: HashMap<InboundRequestId, (ResponseChannel, bool)>,
     pub held: HeldParts,
     status_pace: StatusPace,
+    warmth: Warmth,
     pub inbound: Inbound,
 }
 
@@ -166,6 +170,9 @@ impl Traffic {
     }
 
     fn publish(&mut self, channel: Channel, data: Bytes) {
+        if data.len() >= LARGE {
+            self.warmth.renew();
+        }
         let topic = channel.to_gossipsub_topic(&self.config.channel_names);
         match self.swarm.behaviour_mut().gossip.publish(topic, data) {
             // The node reports a lack of peers elsewhere.
