@@ -48,6 +48,8 @@ contract AndeRewards is ReentrancyGuardTransient {
     }
 
     uint256 internal constant CLAIM_TIME = 180 days;
+    /// @dev Half of the default epoch of a busy chain, whatever its block time.
+    uint256 internal constant MAX_USUAL_EPOCH_TIME = 100 minutes;
     /// @dev Epochs before a small member's first claim whose misses count. The limit bounds the gas of a member that joins late.
     uint64 internal constant LOOKBACK = 32;
 
@@ -69,8 +71,8 @@ contract AndeRewards is ReentrancyGuardTransient {
         CONSENSUS = IAndeConsensus(consensus);
     }
 
-    /// @notice Calls `fundTimed` with a `minEpochTime` of one second for each block of an epoch.
-    /// @dev A chain with faster blocks would not be paid in full: use `fundTimed` for it.
+    /// @notice Calls `fundTimed` with a `minEpochTime` of one second for each block of an epoch, and at most 100 minutes.
+    /// @dev A chain with faster blocks and shorter epochs would not be paid in full: use `fundTimed` for it.
     /// @param token A token without fees on transfers.
     /// @param fromEpoch First epoch of the program, after the current one.
     /// @param epochs Number of epochs.
@@ -78,7 +80,8 @@ contract AndeRewards is ReentrancyGuardTransient {
     /// @return id The new program.
     function fund(IERC20 token, uint64 fromEpoch, uint32 epochs, uint96 perEpoch) external returns (uint256 id) {
         ConsensusConfig memory config = CONSENSUS.config();
-        return fundTimed(token, fromEpoch, epochs, perEpoch, uint256(config.rotationInterval) * config.windowsPerEpoch);
+        uint256 blocks = uint256(config.rotationInterval) * config.windowsPerEpoch;
+        return fundTimed(token, fromEpoch, epochs, perEpoch, Math.min(blocks, MAX_USUAL_EPOCH_TIME));
     }
 
     /// @notice Pays, with approved tokens and in full, for epochs that have not begun.

@@ -163,6 +163,17 @@ contract RewardsTest is DutiesFixture {
     }
 
     /// R137.
+    function test_fund_asksAtMost100MinutesOfAnEpochWithFastBlocks() external {
+        deploy();
+        ConsensusConfig memory config = consensus.config();
+        (config.rotationInterval, config.windowsPerEpoch) = (20, 2400);
+        consensus.configure(config);
+        rewards = new AndeRewards(address(consensus));
+        token.approve(address(rewards), 2400);
+        assertEq(rewards.minEpochTime(rewards.fund(token, 1, 1, 2400)), 100 minutes, "not 48,000 seconds");
+    }
+
+    /// R137.
     function test_fundTimed_paysAShortEpochInProportion() external {
         assertEq(rewards.minEpochTime(1), WINDOWS, "a second for each block");
         VM.expectRevert(abi.encodeWithSelector(ParamOutOfBounds.selector, bytes32("minEpochTime"), 1, type(uint32).max));
