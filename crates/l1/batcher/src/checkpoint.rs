@@ -24,7 +24,7 @@ use crate::{
     BatcherError, Ledger, attempt, background,
     blobs::check_blobs,
     ledger::blocks_of,
-    turn::{TurnCheck, posting_rank},
+    turn::{TurnCheck, posting_rank, posting_term},
 };
 
 /// Maximum number of batches beyond the last accepted one that this node signs for peers. Slashing
@@ -181,9 +181,11 @@ impl CheckpointService {
                 before.map(|tip| view.now().saturating_sub(Duration::from_secs(tip.accepted_at)));
             (takeover_delay(self.takeover, &view), idle.unwrap_or_default())
         };
+        let term = posting_term(self.ledger.store(), set, header).await;
+        let term = term.map_err(|error| PeerRefusal::Unavailable(error.to_string()))?;
         // A member in jail has no turn.
-        let rank = posting_rank(set, header, poster).unwrap_or(u32::MAX);
-        if self.turns.lock().await.has_come((index, header.term), rank, step, (age, idle)) {
+        let rank = posting_rank(set, term, poster).unwrap_or(u32::MAX);
+        if self.turns.lock().await.has_come((index, term), rank, step, (age, idle)) {
             return Ok(());
         }
         Err(PeerRefusal::Unavailable(format!(

@@ -8,8 +8,9 @@
 //! 1. **Cutting.** The [`Ledger`] ends a batch after a time interval, at a size limit or at the end
 //!    of an epoch. These [`CutRules`] are a pure function of the chain, so validators with equal
 //!    settings cut identical batches without communicating.
-//! 2. **Posting turn.** The proposer of the batch's last block posts it. If the batch is not
-//!    accepted in time, the next validators in the schedule take over, one after the other.
+//! 2. **Posting turn.** An epoch has up to 60 turns, and the proposer of a turn's first window posts
+//!    the batches that end in it. If a batch is not accepted in time, the next validators in the
+//!    schedule take over, one after the other.
 //! 3. **Data availability.** The poster chooses calldata, EIP-4844 blobs or a DA layer
 //!    ([`DataChoice`], [`DaCost`]). Blobs that do not fit into one L1 transaction are staged ahead
 //!    of the batch.

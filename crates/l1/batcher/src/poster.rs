@@ -16,7 +16,7 @@ use crate::{
     prepare::Preparer,
     steps::{Role, Step},
     submit::{Posted, Submitter},
-    turn::{TakenOver, posting_rank},
+    turn::{TakenOver, posting_rank, posting_term},
 };
 
 /// Delay before queueing a batch is retried after a failure.
@@ -83,15 +83,15 @@ impl Poster {
             return Ok(false);
         }
         let set = self.preparer.set(&header).await?;
-        let Some(rank) = posting_rank(&set, &header, self.own) else {
+        let term = posting_term(store, &set, &header).await?;
+        let Some(rank) = posting_rank(&set, term, self.own) else {
             return Ok(false);
         };
         let transactions = self.preparer.config.now().transactions(da.size as usize);
         let step = takeover_delay(self.takeover, &view).saturating_mul(transactions);
         let age = Duration::from_millis(now_ms().saturating_sub(created_at_ms));
-        let is_left = |last: TakenOver| {
-            last.is_followed_by((index, header.term), age, step.saturating_mul(rank))
-        };
+        let is_left =
+            |last: TakenOver| last.is_followed_by((index, term), age, step.saturating_mul(rank));
         if !self.waiting.is_over(index, rank, step) && !self.taken_over.is_some_and(is_left) {
             return Ok(false);
         }
@@ -127,8 +127,7 @@ impl Poster {
         self.metrics.settlement_included.inc();
         if rank > 0 {
             self.metrics.settlement_recovered.inc();
-            self.taken_over =
-                (posted == Posted::ByThisNode).then_some(TakenOver { index, term: header.term });
+            self.taken_over = (posted == Posted::ByThisNode).then_some(TakenOver { index, term });
         }
         Ok(true)
     }
@@ -215,7 +214,7 @@ impl Queue<'_> {
         for step in steps {
             if self.before.len() >= self.preparer.config.now().max_in_flight
                 || step.role == Role::Submits
-                    && !is_plain(self.preparer.ledger.store(), row).await?
+                    && opens_epoch(self.preparer.ledger.store(), row).await?
                 || !self.submitter.queue(self.turn, &self.before, row, step).await?
             {
                 return Ok(false);
@@ -226,11 +225,10 @@ impl Queue<'_> {
     }
 }
 
-/// Whether a batch can be queued with a fixed gas limit. A batch that opens an epoch or reports
-/// skipped proposers needs an estimate.
-async fn is_plain(store: &Store, row: &BatchRow) -> Result<bool, BatcherError> {
+/// Whether a batch may be the first of its epoch. It cannot be queued then, because its gas depends
+/// on the candidates and needs an estimate.
+async fn opens_epoch(store: &Store, row: &BatchRow) -> Result<bool, BatcherError> {
     let BatchHeader { era, epoch, batch_index, .. } = row.header;
     let before = store.batch_summary(batch_index.saturating_sub(1)).await?;
-    let goes_on = before.is_some_and(|it| (it.header.era, it.header.epoch) == (era, epoch));
-    Ok(goes_on && row.skips.is_empty())
+    Ok(before.is_none_or(|it| (it.header.era, it.header.epoch) != (era, epoch)))
 }

@@ -18,7 +18,7 @@ use crate::{
     da_cost::DaCost,
     data_layer::Puts,
     seen_checkpoints::SeenCheckpoints,
-    turn::posting_rank,
+    turn::{posting_rank, posting_term},
 };
 
 /// Interval between checks for a batch that is not cut yet.
@@ -213,7 +213,8 @@ impl Preparer {
             }
         };
         let set = self.set(&row.header).await?;
-        if posting_rank(&set, &row.header, self.signer.address()) != Some(0) {
+        let term = posting_term(self.ledger.store(), &set, &row.header).await?;
+        if posting_rank(&set, term, self.signer.address()) != Some(0) {
             return Ok(None);
         }
         let Some((row, bundle)) = self.placed(row, &set).await? else { return Ok(None) };

@@ -36,6 +36,9 @@ const QUEUE_POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// calldata. Unused gas costs nothing.
 const QUEUED_GAS: u64 = 1_000_000;
 const QUEUED_GAS_PER_BYTE: u64 = 64;
+/// Gas for each byte of skip records. A record has 12 bytes, and makes the contract count a missed
+/// window for up to eight validators. The first miss of each in an epoch needs a new storage slot.
+const QUEUED_GAS_PER_SKIP_BYTE: u64 = 30_000;
 
 /// Submits batches.
 pub(crate) struct Submitter {
@@ -200,7 +203,9 @@ impl Submitter {
         row: &BatchRow,
         step: &Step,
     ) -> Result<bool, BatcherError> {
-        let gas = QUEUED_GAS + QUEUED_GAS_PER_BYTE * step.request.input.len() as u64;
+        let gas = QUEUED_GAS
+            + QUEUED_GAS_PER_BYTE * step.request.input.len() as u64
+            + QUEUED_GAS_PER_SKIP_BYTE * row.skips.len() as u64;
         let request = TxRequest { gas_limit: Some(gas), ..step.request.clone() };
         loop {
             match turn.queue(before, &step.purpose, &request).await? {

@@ -61,7 +61,7 @@ impl Poster {
             }
             let tip = world.l1.lock().latest().tip;
             let Some(batch) = self.cut(&tip).filter(|_| self.signer.is_active()) else { continue };
-            let Some(rank) = posting_rank(&batch.set, &batch.built.header, address) else {
+            let Some(rank) = posting_rank(&batch.set, batch.built.header.term, address) else {
                 continue;
             };
             let first = match self.signer.may_have_signed(&batch.built.header).await {

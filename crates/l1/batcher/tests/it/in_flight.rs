@@ -54,6 +54,35 @@ async fn one_settlement_block_takes_as_many_batches_as_may_be_under_way() {
 }
 
 #[tokio::test]
+async fn one_validator_that_is_online_posts_the_batches_of_many_short_windows_in_one_l1_block() {
+    log();
+    let config = BatcherConfig { max_in_flight: 8, takeover: Duration::from_secs(600), ..config() };
+    let mut cluster = Cluster::start_with(4, 4, 2_400, config).await;
+    let absent = cluster.proposer(1).await;
+    cluster.nodes[absent].crash().await;
+    cluster.chain.absent = Some(absent);
+    cluster.l1.automine(false).await;
+    cluster.blocks(25).await;
+    let poster = eventually("one validator has sent all batches", async || {
+        for node in cluster.nodes.iter().filter(|node| node.running.is_some()) {
+            let sent = node.store().open_l1_txs(node.validator.key.address(), 0..=u64::MAX).await;
+            if sent.unwrap().iter().filter(|row| row.state == L1TxState::Broadcast).count() == 8 {
+                return Some(node);
+            }
+        }
+        None
+    })
+    .await;
+    let mut queued_skips = 0;
+    for index in 2..=8 {
+        queued_skips += poster.row(index).await.unwrap().skips.len();
+    }
+    assert!(queued_skips > 0);
+    cluster.l1.mine(1).await;
+    assert_eq!(cluster.tip().await, 8);
+}
+
+#[tokio::test]
 async fn in_flight_batches_are_posted_once_despite_a_crash_and_a_cleared_l1_mempool() {
     let (mut cluster, sent) = waiting(DataChoice::Calldata).await;
     cluster.nodes[0].crash().await;
