@@ -159,6 +159,8 @@ mod tests {
         for start in ["new", "opened again"] {
             let store = StateStore::open(dir.path(), StateOptions::default()).unwrap();
             store.initialise(genesis, state.clone()).unwrap();
+            let in_memory = store.account_in_memory(0, address(2));
+            assert_eq!(in_memory, account(2).filter(|_| start == "new"), "{start}");
             let asked = || (1..500).rev();
             let read: Vec<_> =
                 store.at_head().unwrap().accounts(asked().map(address).collect()).collect();

@@ -165,6 +165,16 @@ async fn simulated_blocks_call_the_system_contracts_that_a_chain_has() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn simulated_blocks_of_a_fast_chain_are_a_second_apart() {
+    let payload = serde_json::json!({ "blockStateCalls": [{}, {}] });
+    let (payload, block_time) =
+        (serde_json::from_value(payload).unwrap(), Duration::from_millis(250));
+    let node = Node::with(forked(&[]));
+    let blocks = node.reader().simulate(0, payload, block_time, 0, u32::MAX).unwrap();
+    assert_eq!(blocks[1].header.timestamp, blocks[0].header.timestamp + 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn blocks_of_other_rules_are_not_taken() {
     let osaka = [("prague", 1), ("osaka", 1)];
     let block = Node::with(forked(&osaka)).build(Vec::new()).await;

@@ -12,7 +12,7 @@ use ande_net::http_server::{Answer, Client, Shed};
 use axum::{
     Router,
     extract::Request,
-    http::{HeaderValue, StatusCode, header},
+    http::{HeaderValue, Method, StatusCode, header},
     response::{IntoResponse as _, Response},
 };
 use futures::FutureExt as _;
@@ -55,12 +55,15 @@ where
         let path = request.uri().path();
         let is_peer = path.starts_with(PEER_PATHS);
         let mut response = if is_peer || LIVENESS_PATHS.contains(&path) {
+            // A peer signs each POST, but anybody may ask for a hello.
+            let is_signed = request.method() == Method::POST;
             let Ok(mut response) = self.routes.clone().oneshot(request).await;
-            if is_peer && client.is_moved() && response.status().is_success() {
-                self.has_shared_connections.store(true, Relaxed);
-                response
-                    .headers_mut()
-                    .insert(header::CONNECTION, HeaderValue::from_static("close"));
+            if is_peer && client.is_moved() {
+                let close = HeaderValue::from_static("close");
+                response.headers_mut().insert(header::CONNECTION, close);
+                if is_signed && response.status().is_success() {
+                    self.has_shared_connections.store(true, Relaxed);
+                }
             }
             response
         } else if let Some(limit) = client.exceeded_limit() {

@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use ande_net::{
     http_server::Shed,
-    peer::{HEADER_PEER, PATH_HELLO, PATH_TRANSACTIONS, PeerClient, PeerTarget, PeerTimeouts},
+    peer::{
+        HEADER_NONCE, HEADER_PEER, HEADER_PROTOCOL, PATH_HELLO, PATH_TRANSACTIONS,
+        PROTOCOL_VERSION, PeerClient, PeerTarget, PeerTimeouts,
+    },
 };
 use ande_rpc::{RpcApis, RpcLimits, Threads};
 use futures::{SinkExt as _, StreamExt as _, future::join_all};
@@ -246,6 +249,46 @@ async fn calls_and_websockets_work_on_the_threads_of_clients() {
     let (mut socket, _) = connect_async(format!("ws://{}", node.ws)).await.unwrap();
     socket.send(Message::text(padded("eth_chainId", json!([])))).await.unwrap();
     assert_eq!(next_answer(&mut socket).await["result"], "0x181e");
+}
+
+#[tokio::test]
+async fn a_connection_leaves_the_threads_of_peers_unless_a_proxy_shares_connections() {
+    let threads = Threads::start().unwrap();
+    let node = without_proxies(RpcLimits::default(), threads.clients.clone()).await;
+    let hello = format!("http://{}{PATH_HELLO}", node.rpc);
+    // The node closes a connection that has moved after the response to a hello.
+    let is_moved = async || {
+        let client = reqwest::Client::new();
+        let request = client.post(node.url()).json(&call(1, "eth_chainId", json!([])));
+        let answer: Value = request.send().await.unwrap().json().await.unwrap();
+        assert_eq!(answer["result"], "0x181e");
+        let request = client
+            .get(&hello)
+            .header(HEADER_NONCE, "00".repeat(16))
+            .header(HEADER_PROTOCOL, PROTOCOL_VERSION);
+        let response = request.send().await.unwrap().error_for_status().unwrap();
+        response.headers().contains_key("connection")
+    };
+    assert!(is_moved().await);
+    assert!(is_moved().await, "an anonymous client has changed the node");
+
+    let (proxy, upstream) = (tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap(), node.rpc);
+    let endpoint = format!("http://{}", proxy.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((mut peer, _)) = proxy.accept().await {
+            let mut shared = TcpStream::connect(upstream).await.unwrap();
+            let body = call(1, "eth_chainId", json!([])).to_string();
+            let head = "POST / HTTP/1.1\r\nhost: x\r\ncontent-type: application/json";
+            let request = format!("{head}\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+            shared.write_all(request.as_bytes()).await.unwrap();
+            while shared.read_u8().await.unwrap() != b'}' {}
+            let _ = tokio::io::copy_bidirectional(&mut peer, &mut shared).await;
+        }
+    });
+    let peer = PeerClient::new(node_key(2), CHAIN, PeerTimeouts::default()).unwrap();
+    let target = PeerTarget::new(node_key(1).id(), &endpoint).unwrap();
+    peer.send_transactions(&target, &[vec![7; 100].into()]).await.unwrap();
+    assert!(!is_moved().await);
 }
 
 #[tokio::test]

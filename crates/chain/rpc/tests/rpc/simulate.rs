@@ -75,6 +75,29 @@ async fn blocks_are_simulated_one_on_the_other() {
 }
 
 #[tokio::test]
+async fn simulated_blocks_follow_the_block_time_and_may_share_a_second() {
+    let mut node = Node::start_evm().await;
+    node.block(vec![log(11, 0, 1)]).await;
+    let start = node.commits[0].block.header.timestamp_ms / 1_000;
+    let at = |seconds: u64| json!({ "blockOverrides": { "time": U256::from(start + seconds) } });
+    let mut after_gap = at(3);
+    after_gap["blockOverrides"]["number"] = "0x5".into();
+    // The block time of the node is two seconds.
+    for (blocks, expected) in [
+        (json!([{}, {}]), vec![2, 4]),
+        (json!([at(0), at(0), {}]), vec![0, 0, 2]),
+        (json!([{}, {}, at(1)]), vec![1, 1, 1]),
+        (json!([after_gap]), vec![2, 3, 3, 3]),
+    ] {
+        let blocks = simulate(&node, json!({ "blockStateCalls": blocks })).await.unwrap();
+        let seconds = blocks.iter().map(|block| block.inner.header.timestamp - start);
+        assert_eq!(Vec::from_iter(seconds), expected);
+    }
+    let backwards = json!({ "blockStateCalls": [at(1), {}, at(0)] });
+    assert_eq!(simulate(&node, backwards).await.unwrap_err()["code"], -38021);
+}
+
+#[tokio::test]
 async fn a_simulated_block_has_the_receipts_of_the_real_one() {
     let mut node = Node::start_evm().await;
     let data = Bytes::from(B256::repeat_byte(7).0);
