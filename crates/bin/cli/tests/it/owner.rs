@@ -290,6 +290,13 @@ async fn a_key_schedules_and_executes_every_task() {
         let allowed = chain.owner("show")["allowed"].clone();
         assert_eq!(allowed.as_array().unwrap().contains(&json!(NEWCOMER)), is_allowed);
     }
+    let task = format!("remove-validator 2 --successor {NEWCOMER}");
+    let scheduled = chain.expect(&format!("{task} --key owner.key"), "waiting", 1);
+    let operation = scheduled["operation"].as_str().unwrap();
+    chain.owner(&format!("cancel {operation} --key owner.key"));
+    chain.rejects(&format!("execute {operation} --key owner.key"), "was cancelled");
+    complete(&task).await;
+    complete("cancel-removal").await;
     chain.rejects(&format!("set-guardian {timelock} --key owner.key"), "too slow");
     complete(&format!("set-guardian {NEWCOMER}")).await;
     assert_eq!(consensus.guardian().call().await.unwrap(), NEWCOMER);

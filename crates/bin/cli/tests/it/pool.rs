@@ -1,9 +1,12 @@
 //! `ande pool` against the real contracts on anvil. The cluster tests cover rewards and slashes.
 
-use alloy::primitives::{Address, U256};
+use alloy::{
+    primitives::{Address, U256},
+    providers::Provider as _,
+};
 use ande_client::amount::wei;
-use ande_contracts::{AndeConsensus, AndePool};
-use ande_l1::test_support::{TestL1, TestValidator};
+use ande_contracts::{AndeConsensus, AndePool, AndeRewards, AndeToken};
+use ande_l1::test_support::{Plan, TestL1, TestValidator};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -13,6 +16,8 @@ use crate::{
 };
 
 const ENDPOINT: &str = "http://127.0.0.1:1";
+/// A chain on which one validator can be jailed.
+const JAIL_PLAN: Plan = Plan { rotation: 5, windows: 12, min_validators: 4 };
 
 struct Chain {
     l1: TestL1,
@@ -21,7 +26,37 @@ struct Chain {
 
 impl Chain {
     async fn start() -> Self {
-        Self { l1: TestL1::start(PLAN).await, dir: tempfile::tempdir().unwrap() }
+        Self::start_with(PLAN).await
+    }
+
+    async fn start_with(plan: Plan) -> Self {
+        Self { l1: TestL1::start(plan).await, dir: tempfile::tempdir().unwrap() }
+    }
+
+    /// Closes the current epoch in the coordinator's name. The validator `absent` misses all of its
+    /// windows, and is jailed for that.
+    async fn close_epoch(&self, absent: Option<u32>) {
+        let (l1, coordinator) = (&self.l1, self.l1.coordinator);
+        l1.fund(coordinator).await;
+        l1.rpc("anvil_impersonateAccount", (coordinator,)).await;
+        let bank = l1.bank();
+        let consensus = AndeConsensus::new(l1.consensus, bank.root());
+        let epoch = consensus.currentEpoch().call().await.unwrap();
+        let (windows, mut skips) = (u64::from(JAIL_PLAN.windows), Vec::new());
+        for window in epoch * windows..(epoch + 1) * windows {
+            let height = window * u64::from(JAIL_PLAN.rotation) + 1;
+            if absent == Some(consensus.proposerIndexAt(height, 0).call().await.unwrap().id) {
+                skips.extend([&window.to_be_bytes()[..], &1_u32.to_be_bytes()].concat());
+            }
+        }
+        let term = ((epoch + 1) * windows - 1) << 16;
+        let batches = [(epoch, skips), (epoch + 1, Vec::new())];
+        for (epoch, skips) in batches {
+            let batch = consensus.onBatch(epoch, 0, term, skips.into()).from(coordinator);
+            assert!(batch.send().await.unwrap().get_receipt().await.unwrap().status());
+        }
+        let settle = consensus.settleDowntime(epoch).from(coordinator);
+        assert!(settle.send().await.unwrap().get_receipt().await.unwrap().status());
     }
 
     /// Returns the key file of a test account with ether and `tokens`.
@@ -119,6 +154,63 @@ async fn an_imitation_and_a_pool_of_another_chain_get_no_deposit() {
     let other = *AndeConsensus::deploy(l1.bank()).await.unwrap().address();
     let line = format!("deposit {genuine} --key {key} --amount 1 --consensus {other}");
     chain.rejects(&line, "stakes in the consensus contract");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pool_and_a_validator_leave_jail_and_the_pool_collects_and_changes_its_keys() {
+    let chain = Chain::start_with(JAIL_PLAN).await;
+    let (l1, key) = (&chain.l1, chain.account(9, 1_000).await);
+    let pool = chain.create(&format!("--key {key} --bond 100"));
+    let operator = format!("{pool} --key {key}");
+    chain.pool(&format!("deposit {operator} --amount 900"));
+    chain.pool(&format!("launch {operator} {}", chain.node(1)));
+    let others = [2, 3, 4].map(|number| TestValidator::new(number, ENDPOINT));
+    for validator in &others {
+        l1.register(validator).await;
+    }
+    let bank = l1.bank();
+    let consensus = AndeConsensus::new(l1.consensus, &bank);
+    l1.give_tokens(consensus.owner().call().await.unwrap(), 400).await;
+    let rewards = AndeRewards::deploy(&bank, l1.consensus).await.unwrap();
+    let token = AndeToken::new(l1.token, &bank);
+    token.approve(*rewards.address(), wei(400)).send().await.unwrap().watch().await.unwrap();
+    let fund = rewards.fundTimed(l1.token, 1, 1, wei(400).to(), U256::ONE);
+    fund.send().await.unwrap().watch().await.unwrap();
+    chain.close_epoch(None).await;
+    l1.rpc("evm_increaseTime", (10,)).await;
+    chain.close_epoch(None).await;
+    chain.pool(&format!("collect {operator} --rewards {}", rewards.address()));
+    assert_eq!(token.balanceOf(*rewards.address()).call().await.unwrap(), wei(300));
+
+    let second = key_file(chain.dir.path(), &others[0]);
+    let status = |id| json(l1, &["validator", "show", &format!("{id}"), "--json"])["status"].take();
+    let unjails = [format!("pool unjail {operator}"), format!("validator unjail --key {second}")];
+    for (id, unjail) in (1..).zip(unjails) {
+        chain.close_epoch(Some(id)).await;
+        for _ in 0..4 {
+            chain.close_epoch(None).await;
+        }
+        assert_eq!(status(id), "jailed");
+        json(l1, &format!("{unjail} --json").split(' ').collect::<Vec<_>>());
+        assert_eq!(status(id), "active");
+        for _ in 0..3 {
+            chain.close_epoch(None).await;
+        }
+    }
+
+    let next = TestValidator::new(5, ENDPOINT);
+    chain
+        .pool(&format!("rotate-signer {operator} --new-key {}", key_file(chain.dir.path(), &next)));
+    let node = next.node.id();
+    chain.pool(&format!("update {operator} --endpoint http://127.0.0.1:2 --node-id {node}"));
+    let validator = &chain.pool(&format!("show {pool}"))["validator"];
+    assert_eq!(validator["signer"], format!("{:#x}", next.key.address()));
+    assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
+
+    consensus.requestRemoval(1, Address::ZERO).send().await.unwrap().watch().await.unwrap();
+    chain.pool(&format!("confirm-presence {operator}"));
+    let (_, shown, _) = ande(l1, &["validator", "show", "1"]);
+    assert!(shown.contains("has confirmed its presence"), "{shown}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -24,7 +24,11 @@ use axum::{
     routing::post,
 };
 use serde_json::{Value, json};
-use tokio::{net::TcpListener, sync::Mutex};
+use tokio::{
+    net::TcpListener,
+    runtime::{Builder, Runtime},
+    sync::Mutex,
+};
 use url::Url;
 
 const GWEI: u128 = 1_000_000_000;
@@ -32,6 +36,7 @@ const GWEI: u128 = 1_000_000_000;
 /// The sender, the recipient, the value and the input of a transaction.
 type Call = (Address, Option<Address>, U256, Bytes);
 
+#[derive(Debug)]
 struct Endpoint {
     upstream: Url,
     http: reqwest::Client,
@@ -55,34 +60,65 @@ pub fn run(upstream: &Url, words: &[&str], make: impl FnOnce(&str) -> Command) -
     if !has(&["--key", "--keystore", "apply"]) || has(&["--dry-run", "--safe-batch"]) {
         return make(upstream.as_str()).output().unwrap();
     }
-    // Each test is a process of its own, so the count repeats from run to run.
-    static RUNS: AtomicU64 = AtomicU64::new(0);
-    let seed = std::env::var("L1_FAULT_SEED").unwrap_or_default();
-    let seed = format!("{seed} {} {:?}", RUNS.fetch_add(1, Ordering::Relaxed), &words[..2]);
-    let endpoint = Endpoint {
-        upstream: upstream.clone(),
-        http: reqwest::Client::builder().no_proxy().build().unwrap(),
-        random: keccak256(seed).into(),
-        start: 0,
-        min_tip: 0,
-        blocks_due: 0,
-        has_failed: false,
-        nonces: BTreeMap::new(),
-        signed_twice: Vec::new(),
-    };
-    let endpoint = Arc::new(Mutex::new(endpoint));
-    // The callers block their thread, so the server has a runtime of its own.
-    let runtime =
-        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
-    let (runtime, (ready, url)) = (runtime.unwrap(), std::sync::mpsc::channel());
-    runtime.spawn(serve(endpoint.clone(), ready));
-    let output = make(&url.recv().unwrap()).output().unwrap();
-    let (done, twice) = std::sync::mpsc::channel();
-    runtime.spawn(async move { done.send(endpoint.lock().await.signed_twice.clone()) });
-    let twice = twice.recv().unwrap();
-    runtime.shutdown_background();
-    assert_eq!(twice, [], "{words:?}: {}", String::from_utf8_lossy(&output.stderr));
+    let endpoint = Unreliable::start(upstream, &words[..2].join(" "));
+    let output = make(&endpoint.url).output().unwrap();
+    endpoint.finish(&String::from_utf8_lossy(&output.stderr));
     output
+}
+
+/// An unreliable endpoint for one run of a command.
+#[derive(Debug)]
+pub struct Unreliable {
+    /// The URL to give to the command.
+    pub url: String,
+    name: String,
+    endpoint: Arc<Mutex<Endpoint>>,
+    /// The callers may block their thread, so the server has a runtime of its own.
+    runtime: Option<Runtime>,
+}
+
+impl Unreliable {
+    /// Starts the endpoint. The command's `name` is part of the seed.
+    pub fn start(upstream: &Url, name: &str) -> Self {
+        // Each test is a process of its own, so the count repeats from run to run.
+        static RUNS: AtomicU64 = AtomicU64::new(0);
+        let seed = std::env::var("L1_FAULT_SEED").unwrap_or_default();
+        let seed = format!("{seed} {} {name}", RUNS.fetch_add(1, Ordering::Relaxed));
+        let endpoint = Arc::new(Mutex::new(Endpoint {
+            upstream: upstream.clone(),
+            http: reqwest::Client::builder().no_proxy().build().unwrap(),
+            random: keccak256(seed).into(),
+            start: 0,
+            min_tip: 0,
+            blocks_due: 0,
+            has_failed: false,
+            nonces: BTreeMap::new(),
+            signed_twice: Vec::new(),
+        }));
+        let runtime = Builder::new_multi_thread().worker_threads(1).enable_all().build();
+        let (runtime, (ready, url)) = (runtime.unwrap(), std::sync::mpsc::channel());
+        runtime.spawn(serve(endpoint.clone(), ready));
+        Self { url: url.recv().unwrap(), name: name.to_owned(), endpoint, runtime: Some(runtime) }
+    }
+
+    /// Requires that the command, which printed `output`, has signed no call with two nonces.
+    pub fn finish(self, output: &str) {
+        let (endpoint, (done, counted)) = (self.endpoint.clone(), std::sync::mpsc::channel());
+        self.runtime.as_ref().unwrap().spawn(async move {
+            let endpoint = endpoint.lock().await;
+            done.send((endpoint.nonces.len(), endpoint.signed_twice.clone()))
+        });
+        let (calls, twice) = counted.recv().unwrap();
+        assert_eq!(twice, [], "{}: {output}", self.name);
+        eprintln!("`{}` sent {calls} calls through an unreliable endpoint", self.name);
+    }
+}
+
+impl Drop for Unreliable {
+    fn drop(&mut self) {
+        // Dropping a runtime blocks, which an asynchronous test must not do.
+        self.runtime.take().unwrap().shutdown_background();
+    }
 }
 
 async fn serve(endpoint: Arc<Mutex<Endpoint>>, ready: std::sync::mpsc::Sender<String>) {

@@ -59,7 +59,7 @@ async fn a_timelock_repeats_a_vetoed_proposal_and_the_validators_pass_it_after_1
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_safe_proposes_and_withdraws() {
+async fn a_safe_proposes_and_a_safe_or_a_key_withdraws() {
     let (it, page) = (Bridged::start().await, Page::read());
     let safe = Safe::deploy(&it.chain.l1).await;
     let from = *safe.contract.address();
@@ -73,6 +73,11 @@ async fn a_safe_proposes_and_withdraws() {
     assert_eq!(it.proposal()["id"], 1);
     it.chain.rejects("withdraw-proposal 2 --dry-run", "the open proposal is 1, not 2");
     sign("owner withdraw-proposal 1 --network network.json --key owner.key", "withdraw.json").await;
+    assert_eq!(it.proposal(), Value::Null);
+
+    sign(&page.replace_attesters(&NEW), "again.json").await;
+    it.chain.hand_over(it.chain.key.key.address()).await;
+    it.chain.expect("withdraw-proposal 2 --key owner.key", "done", 1);
     assert_eq!(it.proposal(), Value::Null);
 }
 

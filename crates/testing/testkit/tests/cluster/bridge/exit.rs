@@ -26,7 +26,7 @@ use serde_json::{Value, json};
 use super::{addresses, arrived, documented::blocks};
 use crate::{
     devnet::BUSY,
-    documents::{can_run, path, run},
+    documents::{can_run, path, run, run_despite_faults},
     eras::HOUR,
 };
 
@@ -105,6 +105,14 @@ impl User {
         let line = format!("code=0; ande bridge {arguments} || code=$?; test $code = {code}");
         let said = self.run(&line).await?;
         ensure!(texts.iter().all(|text| said.contains(text)), "{arguments}: {said}");
+        Ok(())
+    }
+
+    /// Runs `ande bridge` behind an unreliable endpoint, and checks its output.
+    async fn despite_faults(&self, command: &str, flags: &str, text: &str) -> Result<()> {
+        let (name, line) = (format!("bridge {command}"), format!("ande bridge {command} {flags}"));
+        let (said, _) = run_despite_faults(&name, &line, &self.variables, &self.dir).await?;
+        ensure!(said.contains(text), "{line}: {said}");
         Ok(())
     }
 
@@ -189,7 +197,8 @@ async fn leave(cluster: &mut TestCluster) -> Result<()> {
             &["cannot be ended yet", "`ande bridge record`"],
         )
         .await?;
-    alice.expect(&format!("record {batch} {by_node} --key my.key"), 0, &["is recorded"]).await?;
+    let record = format!("{batch} {by_node} --key my.key");
+    alice.despite_faults("record", &record, "is recorded").await?;
     alice.expect(&format!("end {by_config} --yes"), 1, &["The end would discard it"]).await?;
     cluster.pass_on_l1(HOUR).await?;
     // The gate has sent the rejected deposit back as withdrawal 0.
@@ -354,8 +363,8 @@ async fn bridges_without_a_state(
     unused: Address,
 ) -> Result<()> {
     let (l1, flags) = (cluster.l1()?, format!("--bridge {unused} --l1-rpc $L1 --key my.key"));
-    user.expect(&format!("end {flags} --yes"), 0, &["no record has become ready"]).await?;
-    user.expect(&format!("exit {flags}"), 0, &["paid 2 ether"]).await?;
+    user.despite_faults("end", &format!("{flags} --yes"), "no record has become ready").await?;
+    user.despite_faults("exit", &flags, "paid 2 ether").await?;
     ensure!(l1.get_balance(unused).await?.is_zero());
     // This code responds to `state()`, names a successor, and lacks the newer functions.
     let code = [&bytes!("60805ff363")[..], &LimitedBridge::successorCall::SELECTOR].concat();

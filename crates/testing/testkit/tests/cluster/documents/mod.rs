@@ -9,6 +9,7 @@ mod seed_plan;
 use std::{collections::BTreeMap, fs, path::Path, process::Stdio, time::Duration};
 
 use ande_devnet::{cli_binary, foundry_binary, in_path, node_binary, repository_root};
+use ande_l1::test_support::unreliable::Unreliable;
 use ande_testkit::TestCluster;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use tokio::process::Command;
@@ -88,4 +89,20 @@ pub(crate) async fn run(
         Err(_) => bail!("does not end:\n{block}\nsaid:\n{said}"),
     }
     Ok(said)
+}
+
+/// Runs one block with an unreliable endpoint in place of `$L1`. Returns what the block said, and
+/// the URL of that endpoint, which no longer exists.
+pub(crate) async fn run_despite_faults(
+    name: &str,
+    block: &str,
+    variables: &BTreeMap<String, String>,
+    dir: &Path,
+) -> Result<(String, String)> {
+    let endpoint = Unreliable::start(&variables["L1"].parse()?, name);
+    let (mut variables, url) = (variables.clone(), endpoint.url.clone());
+    variables.insert("L1".to_owned(), url.clone());
+    let said = run(block, &variables, dir).await?;
+    endpoint.finish(&said);
+    Ok((said, url))
 }

@@ -11,7 +11,7 @@ use eyre::{ContextCompat as _, Result, ensure};
 use super::{LIMIT, PAGE, Signer, ande, free_address, wait_role, wait_vote};
 use crate::{
     delay::{censored_wallet, censoring, wait_acceptances},
-    documents::{fenced, path, read, run},
+    documents::{fenced, path, read, run, run_despite_faults},
 };
 
 const MOVED: usize = 0;
@@ -60,7 +60,9 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     ensure!(error.to_string().contains("the signer cannot take the key"), "{error}");
     ensure!(fs::read_to_string(node.config_file())? == before);
     fs::remove_dir(trial)?;
-    cluster.say(&run(move_in, &variables, dir).await?);
+    variables.insert("L1".into(), cluster.cluster().l1_url());
+    let move_in = format!("ANDE_L1__RPC_URLS=\"['$L1']\" {}", move_in.trim_start());
+    cluster.say(&run_despite_faults("signer move", &move_in, &variables, dir).await?.0);
     ensure!(!dir.join("validator.key").exists() && !dir.join("validator.key.guard").exists());
     wait_role(cluster, MOVED, "active").await?;
     wait_vote(&chain, validator).await?;
