@@ -10,7 +10,7 @@ use malachitebft_core_types::{CommitCertificate, NilOrVal, VoteType};
 use malachitebft_engine::{host::Next, network::NetworkMsg};
 use malachitebft_signing::Signer as _;
 use ractor::RpcReplyPort;
-use tracing::{info, warn};
+use tracing::{debug, warn};
 
 use super::{
     Service,
@@ -70,7 +70,7 @@ impl Service {
                 let block = std::sync::Arc::unwrap_or_clone(block);
                 let transactions = block.transactions.len();
                 shared.app.commit(Commit { block, certificate }).await?;
-                info!(height = height.0, round, %hash, transactions, "block committed");
+                debug!(height = height.0, round, %hash, transactions, "block committed");
                 Ok::<_, EngineError>(())
             };
             let done = match committed.await {

@@ -84,5 +84,5 @@ async fn proposer_killed_ten_times_under_load_loses_and_forks_nothing() -> Resul
 /// Whether a node had started a height that it has not committed.
 fn is_in_turn(log: &str) -> Result<bool> {
     let started = log.rfind("height started").wrap_err("the log names no height")?;
-    Ok(!log[started..].contains("block committed"))
+    Ok(!log[started..].contains("block certified"))
 }
