@@ -7,7 +7,8 @@ use tappers::{Interface, Tun};
 
 /// The source address of connections that bypass the TUN device.
 pub(super) const CLIENT: Ipv4Addr = Ipv4Addr::new(127, 0, 0, 2);
-/// This variable is set in the namespace.
+/// In the namespace, this variable holds the process ID, which `exec` preserves. A variable that a
+/// shell has exported therefore never makes the benchmark change the host's routes.
 const INSIDE: &str = "BENCH_WAN";
 
 /// Enters an inner namespace with a small table of TCP sockets (Linux 6.1 and later). The emulator
@@ -42,7 +43,7 @@ done
 "#;
 
 pub(super) fn is_entered() -> bool {
-    env::var_os(INSIDE).is_some()
+    env::var(INSIDE) == Ok(std::process::id().to_string())
 }
 
 /// Replaces this process with the same command in a new network namespace. Returns only on failure.
@@ -51,7 +52,7 @@ pub(super) fn enter() -> Result<()> {
         .args(["--map-root-user", "--net", "sh", "-c", ENTER, "sh"])
         .arg(env::current_exe()?)
         .args(env::args_os().skip(1))
-        .env(INSIDE, "1")
+        .env(INSIDE, std::process::id().to_string())
         .exec();
     Err(error).wrap_err("cannot run unshare; install util-linux")
 }
