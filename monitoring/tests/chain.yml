@@ -1895,7 +1895,7 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "consensus rounds time out, or leaders fail, again and again"
-              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
+              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. Proposals and votes arrive too late, or a proposer is offline, which costs a round in each of its windows."
               runbook: docs/runbooks/AndeRoundChurn.md
   - name: AndeRoundChurn
     interval: 15s
@@ -2150,7 +2150,7 @@ tests:
               severity: ticket
             exp_annotations:
               summary: "consensus rounds time out, or leaders fail, again and again"
-              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. One offline proposer costs only one round per proposer window, so either proposals and votes arrive too late or several proposers are failing."
+              description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. Proposals and votes arrive too late, or a proposer is offline, which costs a round in each of its windows."
               runbook: docs/runbooks/AndeRoundChurn.md
   - name: AndeEquivocation
     interval: 15s

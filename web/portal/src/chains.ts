@@ -13,7 +13,7 @@ import { L1_ENDPOINT, NODE, endpoint, transportOf, unreachable } from './transpo
 
 const L1_NAMES: Record<number, string> = { 1: 'Ethereum', 560048: 'Hoodi', 11155111: 'Sepolia' }
 /** Only a node knows the block time. Without one, the default of `network.toml` stands in. */
-const DEFAULT_BLOCK_TIME = 2_000
+const DEFAULT_BLOCK_TIME = 250
 /** The interval at which the portal asks L1 for a receipt is derived from this. */
 const L1_BLOCK_TIME = 4_000
 

@@ -78,7 +78,8 @@ pub struct NetworkContracts {
     pub others: BTreeMap<String, Address>,
 }
 
-/// The node settings that must be equal on all nodes. The defaults are those of `node.toml`.
+/// The node settings that must be equal on all nodes. The defaults are those of a new network, and
+/// except for the block time also those of `node.toml`.
 ///
 /// An unknown setting is an error, because a node that ignored it would differ from its peers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -108,12 +109,17 @@ pub struct NetworkSettings {
     pub celestia_namespace: Option<String>,
 }
 
+impl NetworkSettings {
+    /// The default block time of a new network.
+    pub const BLOCK_TIME_MS: u64 = 250;
+}
+
 impl Default for NetworkSettings {
     fn default() -> Self {
         let (chain, batcher) = (RawChain::default(), RawBatcher::default());
         Self {
             mode: Mode::Contract,
-            block_time_ms: chain.block_time_ms,
+            block_time_ms: Self::BLOCK_TIME_MS,
             heartbeat_ms: chain.heartbeat_ms,
             l1_finality: RawL1::default().finality,
             batch_interval_ms: batcher.interval_ms,

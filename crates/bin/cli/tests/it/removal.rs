@@ -56,11 +56,11 @@ async fn a_safe_replaces_a_validator_as_the_page_describes() {
     }
     assert!(chain.text("validator list --network network.json").contains("The removal is ready"));
 
-    // Epoch 2 begins 40 blocks of 2 seconds from now, by the clock of L1, which is two days ahead.
+    // Epoch 2 begins 40 blocks of 250 ms from now, by the clock of L1, which is two days ahead.
     let said = chain.text(&register);
     let date = said.split("it joins with epoch 2, expected at ").nth(1).expect(&said).trim();
     let wait = humantime::parse_rfc3339(date).unwrap().duration_since(SystemTime::now()).unwrap();
-    let error = wait.abs_diff(Duration::from_secs(48 * 3_600 + 80));
+    let error = wait.abs_diff(Duration::from_secs(48 * 3_600 + 10));
     assert!(error < Duration::from_secs(60), "{said}");
     let list = chain.text("validator list --network network.json");
     assert!(list.contains("validator 2 is out of the validator set from epoch 2, expected at 20"));

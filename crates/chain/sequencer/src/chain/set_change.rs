@@ -3,7 +3,7 @@
 //! An epoch is a number of blocks, and a change takes up to three epochs. An idle chain therefore
 //! makes a block every block time until a validator has joined, left or changed its key.
 //!
-//! Batches end by time, so the additional blocks cost L1 fees only for the epochs that they begin.
+//! Batches end by time, so the additional blocks add batches only for new epochs and for skip records.
 //! Every such change needs a locked stake and an L1 transaction that the fee fund does not refund.
 //! Jail costs a validator neither, and so it does not count. Neither does a change of weight.
 

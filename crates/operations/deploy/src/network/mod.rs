@@ -38,9 +38,11 @@ mod verify;
 
 pub use self::{
     apply::Applied,
+    epochs::default_schedule,
     genesis::missing_note,
     init::{KEY_FILE, SPEC_FILE, init},
     plan::{Plan, Planned, Prepared, Status},
+    validate::DEFAULT_GAS_LIMIT,
     verify::{Findings, Verification, verify},
 };
 pub use crate::journal::JOURNAL_FILE;

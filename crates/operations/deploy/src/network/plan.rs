@@ -1,16 +1,21 @@
 //! Checks `network.toml` against L1, and finds the transactions that remain and their cost.
 
-use std::path::{Path, PathBuf};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use alloy::primitives::{Address, B256, U256};
 use ande_client::text::note;
+use ande_execution::MIN_CLIENT_BLOCK_TIME;
 use ande_l1::{FeePolicy, Fees, MAX_TRANSACTION_FEE, spare_gas};
 use eyre::{Result, bail, ensure};
 use serde::Serialize;
 use url::Url;
 
 use super::{
-    earlier_release, genesis::predeploys_in, l1_checks, launch::Launch, predeploys, trust, validate,
+    earlier_release, epochs, genesis::predeploys_in, l1_checks, launch::Launch, predeploys, trust,
+    validate,
 };
 use crate::{
     genesis::GENESIS_FILE,
@@ -101,10 +106,18 @@ impl Prepared {
             );
         }
         let reserved = if gas == 0 { 0 } else { gas + spare_gas(l1.is_amsterdam) };
+        let block_time_ms = launch.spec.settings.block_time_ms;
+        let (window_blocks, epoch_windows) =
+            (launch.spec.rotation_interval, launch.spec.windows_per_epoch);
         Ok(Plan {
             name: launch.spec.name.clone(),
             chain_id: launch.spec.chain_id,
             l1_chain_id: launch.spec.l1_chain_id,
+            block_time_ms,
+            max_block_time_ms: epochs::max_block_time_ms(window_blocks, epoch_windows),
+            window_blocks,
+            epoch_windows,
+            allows_execution_clients: Duration::from_millis(block_time_ms) >= MIN_CLIENT_BLOCK_TIME,
             genesis_hash: launch.genesis.hash,
             predeploys: launch.genesis.predeploys.clone(),
             missing_predeploys: launch.genesis.missing.clone(),
@@ -140,6 +153,16 @@ pub struct Plan {
     pub chain_id: u64,
     /// Chain ID of L1.
     pub l1_chain_id: u64,
+    /// Time between blocks while there are transactions.
+    pub block_time_ms: u64,
+    /// The limit that the permanent length of an epoch puts on later changes of the block time.
+    pub max_block_time_ms: u64,
+    /// Blocks of one proposer's window.
+    pub window_blocks: u32,
+    /// Windows of an epoch.
+    pub epoch_windows: u32,
+    /// Whether every block has a second of its own, as external execution clients require.
+    pub allows_execution_clients: bool,
     /// Hash of block 0.
     pub genesis_hash: B256,
     /// Names of the predeploys in the genesis.

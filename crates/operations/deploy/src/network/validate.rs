@@ -25,6 +25,8 @@ use super::{
     sponsor,
 };
 
+/// The block gas limit of a network whose file names none.
+pub const DEFAULT_GAS_LIMIT: u64 = 60_000_000;
 /// One of four validators may be faulty, and none of fewer.
 const MIN_VALIDATORS: usize = 4;
 /// The width of a certificate's bitmap.
@@ -65,7 +67,7 @@ fn spec(source: &Source, file: &File) -> Spec {
         chain_id: source.number("chain.id", chain.id, 1..=MAX_CHAIN_ID),
         gas_limit: source.number(
             "chain.gas_limit",
-            chain.gas_limit.unwrap_or(60_000_000),
+            chain.gas_limit.unwrap_or(DEFAULT_GAS_LIMIT),
             gas_limits,
         ),
         rotation_interval,

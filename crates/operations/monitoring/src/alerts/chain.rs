@@ -207,9 +207,8 @@ pub(super) const ALERTS: &[Alert] = &[
         hold: "0s",
         summary: "consensus rounds time out, or leaders fail, again and again",
         meaning: "More than five rounds timed out in a minute, or more than five leaders were \
-                  replaced during their turn in ten minutes. One offline proposer costs only one \
-                  round per proposer window, so either proposals and votes arrive too late or \
-                  several proposers are failing.",
+                  replaced during their turn in ten minutes. Proposals and votes arrive too late, or \
+                  a proposer is offline, which costs a round in each of its windows.",
         look: &[
             "promtool query instant $PROM 'increase(ande_consensus_timeout_events_total[1m])'",
             "promtool query instant $PROM 'increase(ande_consensus_leader_failures_total[10m])'",

@@ -97,7 +97,7 @@ pub(super) fn genesis(dir: &Path) -> Result<EvmGenesis> {
 pub(super) struct Case {
     pub(super) load: Load,
     pub(super) per_block: usize,
-    pub(super) block_seconds: u64,
+    pub(super) block_ms: u64,
     /// None with a backlog: then bytes end the batch.
     pub(super) batch_seconds: Option<u64>,
 }
@@ -152,15 +152,15 @@ impl Chain {
     async fn block(&mut self, case: Case, parent_hash: B256) -> Result<Block> {
         let head = self.executor.head().await;
         let (height, mut raws) = (Height(head.number + 1), Vec::new());
-        let time = START + height.0 * case.block_seconds;
+        let time_ms = START * 1_000 + height.0 * case.block_ms;
         for _ in 0..case.per_block {
             let sender = self.random.random_range(0..FUNDED_ACCOUNTS);
             let key = account_key(sender)?;
-            let tx = case.load.transaction(&mut self.random, key.address(), time);
+            let tx = case.load.transaction(&mut self.random, key.address(), time_ms / 1_000);
             raws.push(sign(&key, TxEip1559 { nonce: self.nonces[sender], ..tx })?.raw);
             self.nonces[sender] += 1;
         }
-        let timestamp_ms = time * 1_000 + self.random.random_range(0..20);
+        let timestamp_ms = time_ms + self.random.random_range(0..20);
         let proposer = self.set.proposer_address(height, Skip(0));
         let attributes = Attributes {
             number: height.0,

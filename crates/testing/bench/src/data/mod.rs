@@ -11,6 +11,7 @@ use ande_batch_codec::{
     blobs_for, compact::OutlinedBatch,
 };
 use ande_batcher::DaCost;
+use ande_config::NetworkSettings;
 use ande_execution::EvmConfig;
 use ande_l1::Prices;
 use eyre::{ContextCompat as _, Result, ensure};
@@ -25,30 +26,30 @@ use crate::options::Options;
 /// 1 gwei for gas, and for blob gas the least that EIP-7918 allows beside it.
 const PRICES: Prices = Prices { gas: 1_000_000_000, blob_gas: 62_500_000, is_amsterdam: false };
 
-/// With the default times of a node.
-const fn minute(load: Load, per_block: usize) -> Case {
-    Case {
-        load,
-        per_block,
-        block_seconds: if per_block == 0 { 10 } else { 2 },
-        batch_seconds: Some(60),
-    }
+/// The block time and the heartbeat of a new network, in milliseconds.
+const BUSY: u64 = NetworkSettings::BLOCK_TIME_MS;
+const IDLE: u64 = 10_000;
+
+const fn minute(load: Load, per_block: usize, block_ms: u64) -> Case {
+    Case { load, per_block, block_ms, batch_seconds: Some(60) }
 }
 
 const fn backlog(load: Load, per_block: usize) -> Case {
-    Case { batch_seconds: None, ..minute(load, per_block) }
+    Case { batch_seconds: None, ..minute(load, per_block, BUSY) }
 }
 
-const CASES: [Case; 13] = [
-    minute(Transfers, 0),
-    minute(Transfers, 2),
-    minute(Transfers, 20),
-    minute(Transfers, 200),
-    minute(Tokens, 2),
-    minute(Tokens, 200),
-    minute(Swaps, 2),
-    minute(Swaps, 200),
-    minute(Creations, 2),
+const CASES: [Case; 14] = [
+    minute(Transfers, 0, IDLE),
+    // An idle chain makes such blocks while its validator set changes.
+    minute(Transfers, 0, BUSY),
+    minute(Transfers, 1, 1_000),
+    minute(Transfers, 1, BUSY),
+    minute(Transfers, 25, BUSY),
+    minute(Tokens, 1, 1_000),
+    minute(Tokens, 25, BUSY),
+    minute(Swaps, 1, 1_000),
+    minute(Swaps, 25, BUSY),
+    minute(Creations, 1, 1_000),
     backlog(Transfers, 50),
     backlog(Tokens, 50),
     backlog(Swaps, 50),
@@ -80,7 +81,7 @@ fn timed<T>(work: impl FnOnce() -> Result<T>) -> Result<(T, f64)> {
 pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Result<()> {
     let (genesis, mut rows) = (blocks::genesis(dir)?, Vec::new());
     for case in CASES {
-        let name = format!("{:?}, {} a block", case.load, case.per_block);
+        let name = format!("{:?}, {} every {} ms", case.load, case.per_block, case.block_ms);
         say(&name);
         let config =
             EvmConfig { genesis: genesis.clone(), dir: dir.join(name), state: <_>::default() };

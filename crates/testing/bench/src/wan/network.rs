@@ -4,7 +4,11 @@ use std::{path::Path, time::Duration};
 
 use alloy::primitives::Address;
 use ande_client::{rpc::Hex, wait::wait_until};
-use ande_deploy::genesis::L2_CHAIN_ID;
+use ande_config::NetworkSettings;
+use ande_deploy::{
+    genesis::L2_CHAIN_ID,
+    network::{DEFAULT_GAS_LIMIT, default_schedule},
+};
 use ande_devnet::{Cluster, ClusterConfig, Mode, Observation, SignedTransaction};
 use eyre::{ContextCompat as _, Result};
 use serde::Deserialize;
@@ -16,12 +20,6 @@ use crate::{
     signed::{Work, sign_all},
     target::{self, DEFAULT_L1_PACE, Target},
 };
-
-/// The settings of a new network.
-const BLOCK_TIME: Duration = Duration::from_millis(250);
-const ROTATION: u32 = 20;
-const WINDOWS_PER_EPOCH: u32 = 2_880;
-const GAS_LIMIT: u64 = 60_000_000;
 
 /// The number of accounts that send. No account has two pending transactions at the measured rates.
 const SENDERS: usize = 420;
@@ -48,11 +46,13 @@ impl Network {
         emulator: &Emulator,
         links: Links,
     ) -> Result<Self> {
+        let block_time_ms = options.block_time_ms.unwrap_or(NetworkSettings::BLOCK_TIME_MS);
+        let (rotation, windows_per_epoch) = default_schedule(block_time_ms.max(1));
         let mut config = ClusterConfig {
-            block_time: options.block_time_ms.map_or(BLOCK_TIME, Duration::from_millis),
-            rotation: ROTATION,
-            windows_per_epoch: WINDOWS_PER_EPOCH,
-            gas_limit: GAS_LIMIT,
+            block_time: Duration::from_millis(block_time_ms),
+            rotation,
+            windows_per_epoch,
+            gas_limit: DEFAULT_GAS_LIMIT,
             ..target::config(dir, Mode::Contract, links.validators(), options, &DEFAULT_L1_PACE)?
         };
         config.nodes.propose_timeout = None;

@@ -1,6 +1,6 @@
 //! `ande network plan`: shows what `apply` would do.
 
-use std::fmt::Write as _;
+use std::{fmt::Write as _, time::Duration};
 
 use ande_client::send::ether;
 use ande_client::{
@@ -9,6 +9,7 @@ use ande_client::{
 };
 use ande_deploy::network::{Plan, Prepared, Status, missing_note};
 use eyre::Result;
+use humantime::format_duration;
 
 use super::Target;
 use crate::output::Output;
@@ -29,6 +30,7 @@ fn text(plan: &Plan) -> String {
     if !plan.missing_predeploys.is_empty() {
         let _ = writeln!(text, "{}", missing_note(&plan.missing_predeploys));
     }
+    text.push_str(&blocks(plan));
     let rows = plan.transactions.iter().map(|it| {
         let status = match it.status {
             Status::Pending => "",
@@ -55,4 +57,21 @@ fn text(plan: &Plan) -> String {
         let _ = writeln!(text, "* {statement}");
     }
     text
+}
+
+fn blocks(plan: &Plan) -> String {
+    let block = Duration::from_millis(plan.block_time_ms);
+    let window = block * plan.window_blocks;
+    let [block, window, epoch] = [block, window, window * plan.epoch_windows].map(format_duration);
+    let mut lines = vec![
+        format!("every {block} under load; a proposer has {window}, and an epoch lasts {epoch}"),
+        format!("The owner can never raise the block time above {} ms.", plan.max_block_time_ms),
+    ];
+    if !plan.allows_execution_clients {
+        lines.push(
+            "Blocks share timestamps, so no external execution client can ever import them.".into(),
+        );
+        lines.push("To allow such a client, set chain.block_time_ms = 1000.".into());
+    }
+    format!("blocks        {}\n", lines.join("\n              "))
 }

@@ -119,7 +119,7 @@ impl Participants {
             ("owners = []", format!("owners = {}", json!(owners))),
             ("attesters = []", format!("attesters = [{attester}]")),
             // The remaining values only shorten the waits.
-            ("block_time_ms = 2000", "block_time_ms = 1000\nheartbeat_ms = 1000".to_owned()),
+            ("[chain]", "[chain]\nheartbeat_ms = 1000".to_owned()),
             ("delay_seconds = 86_400", "delay_seconds = 2".to_owned()),
             ("interval_ms = 60_000", "interval_ms = 4_000".to_owned()),
             ("[fees]", "[fees]\nidleIntervalMs = 0\nreportBlocks = 4".to_owned()),
