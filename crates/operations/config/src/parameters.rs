@@ -190,6 +190,7 @@ mod tests {
     #[test]
     fn dependent_settings_grow_with_a_change_and_never_shrink() {
         let settings = NetworkSettings {
+            block_time_ms: 2_000,
             heartbeat_ms: 3_000,
             batch_idle_interval_ms: Some(90_000),
             ..NetworkSettings::default()

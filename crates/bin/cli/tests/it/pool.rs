@@ -207,10 +207,12 @@ async fn a_pool_and_a_validator_leave_jail_and_the_pool_collects_and_changes_its
     assert_eq!(validator["signer"], format!("{:#x}", next.key.address()));
     assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
 
-    consensus.requestRemoval(1, Address::ZERO).send().await.unwrap().watch().await.unwrap();
+    l1.rpc("evm_increaseTime", (400 * 86_400,)).await;
+    l1.mine(1).await;
+    consensus.declareHalt().send().await.unwrap().watch().await.unwrap();
     chain.pool(&format!("confirm-presence {operator}"));
-    let (_, shown, _) = ande(l1, &["validator", "show", "1"]);
-    assert!(shown.contains("has confirmed its presence"), "{shown}");
+    let confirmed = consensus.PresenceConfirmed_filter().from_block(0).query().await.unwrap();
+    assert_eq!(Vec::from_iter(confirmed.iter().map(|(event, _)| event.id)), [1]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -55,7 +55,8 @@ impl TxManager {
     ) -> Result<TransactionReceipt, TxError> {
         let deadline = || Instant::now() + self.inner.config.send_timeout;
         if let Some(nonce) = terms.nonce {
-            return self.send_with(nonce, request, terms, deadline()).await;
+            let sent = self.send_with(nonce, request, terms, deadline()).await;
+            return sent.inspect(|_| self.client().note_own(self.address(), nonce));
         }
         let (start, mut attempts) = (self.client().latest_block().await?, 0);
         loop {
@@ -67,7 +68,7 @@ impl TxManager {
                 }
                 // A lagging node gave an old nonce, with which the user made the same call before.
                 Ok(receipt) if attempts < MAX_NONCES && self.precedes(&receipt, &start).await => {}
-                result => return result,
+                result => return result.inspect(|_| self.client().note_own(self.address(), nonce)),
             }
         }
     }
@@ -95,10 +96,7 @@ impl TxManager {
         let (address, mut slot) = (self.address(), vec![row]);
         let watch = Watch::of_command(&slot, terms.nonce.is_none());
         let error = match self.watch(&mut slot, Some((PURPOSE, request)), watch, deadline).await {
-            Ok(Some(receipt)) => {
-                self.client().note_own(address, nonce);
-                return Ok(receipt);
-            }
+            Ok(Some(receipt)) => return Ok(receipt),
             Ok(None) => return Err(TxError::ForeignTransaction { address, nonce }),
             Err(error) => error,
         };

@@ -64,7 +64,7 @@ fn blocks(plan: &Plan) -> String {
     let window = block * plan.window_blocks;
     let [block, window, epoch] = [block, window, window * plan.epoch_windows].map(format_duration);
     let mut lines = vec![
-        format!("every {block} under load; a proposer has {window}, and an epoch lasts {epoch}"),
+        format!("under load every {block}, with windows of {window} and epochs of {epoch}"),
         format!("The owner can never raise the block time above {} ms.", plan.max_block_time_ms),
     ];
     if !plan.allows_execution_clients {

@@ -95,9 +95,6 @@ async fn a_public_l1_rejects_all_unsafe_values_at_once_and_a_development_l1_warn
     let schedule = ["block_time_ms", "window_blocks", "epoch_windows"].map(|key| &plan[key]);
     assert_eq!(schedule, [250, 20, 2_400]);
     let text = team.run(&["plan", "--l1-rpc", &url]).out;
-    assert_contains(
-        &text,
-        &["a proposer has 5s", "above 300 ms", "set chain.block_time_ms = 1000"],
-    );
+    assert_contains(&text, &["windows of 5s", "above 300 ms", "set chain.block_time_ms = 1000"]);
     assert_contains(&plan["trust"].to_string(), &["Attesters: 3 of 5"]);
 }

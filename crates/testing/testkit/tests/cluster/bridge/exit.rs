@@ -197,7 +197,7 @@ async fn leave(cluster: &mut TestCluster) -> Result<()> {
             &["cannot be ended yet", "`ande bridge record`"],
         )
         .await?;
-    let record = format!("{batch} {by_node} --key my.key");
+    let record = format!("{batch} {by_node} --bridge $BRIDGE --key my.key");
     alice.despite_faults("record", &record, "is recorded").await?;
     alice.expect(&format!("end {by_config} --yes"), 1, &["The end would discard it"]).await?;
     cluster.pass_on_l1(HOUR).await?;
