@@ -93,7 +93,8 @@ struct Validator {
     uint32 lastDutyEpoch;
     /// Epoch of the equivocation.
     uint32 slashEpoch;
-    uint32 nextEndpointEpoch;
+    /// Unix time from which the endpoint may change again.
+    uint32 nextEndpointTime;
     /// Era in which the last duty epoch was frozen, and era of the equivocation.
     uint24 dutyEra;
     uint24 slashEra;

@@ -21,7 +21,7 @@ import {
     ParamOutOfBounds,
     PausedFor,
     SignerInUse,
-    TooFrequent,
+    TooEarly,
     TransferAmountMismatch,
     WrongStatus
 } from "./AndeErrors.sol";
@@ -34,6 +34,9 @@ import {EpochManager} from "./EpochManager.sol";
 ///      Nothing here touches a frozen set: changes act from the next freeze.
 abstract contract ValidatorRegistry is EpochManager {
     using SafeERC20 for IERC20;
+
+    /// @dev Limits how often a validator makes its peers reconnect. An epoch would be days on an idle chain.
+    uint256 private constant ENDPOINT_INTERVAL = 1 hours;
 
     /// @dev Production profile: nobody stakes before the owner has chosen the coordinator.
     bool private immutable NEEDS_COORDINATOR;
@@ -120,9 +123,8 @@ abstract contract ValidatorRegistry is EpochManager {
         require(validator.status != ValidatorStatus.Exited, WrongStatus(id, uint8(validator.status)));
         _checkEndpoint(p2pPeerId, rpcEndpoint);
         if (_wasLaunched()) {
-            uint64 epoch = _currentEpoch();
-            require(validator.nextEndpointEpoch <= epoch, TooFrequent(validator.nextEndpointEpoch));
-            validator.nextEndpointEpoch = uint32(epoch + 1);
+            require(validator.nextEndpointTime <= block.timestamp, TooEarly(validator.nextEndpointTime));
+            validator.nextEndpointTime = uint32(block.timestamp + ENDPOINT_INTERVAL);
         }
         validator.p2pPeerId = p2pPeerId;
         validator.rpcEndpoint = rpcEndpoint;

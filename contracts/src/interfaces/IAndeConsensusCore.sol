@@ -49,7 +49,7 @@ interface IAndeConsensusCore is IAndeConsensusEvents {
     /// @notice Adds stake; the weight changes with the next frozen set. Owner only.
     function topUp(uint32 id, uint256 amount) external;
 
-    /// @notice Replaces node key and endpoint, after launch at most once per epoch. Owner only.
+    /// @notice Replaces node key and endpoint, after launch at most once per hour. Owner only.
     function updateEndpoint(uint32 id, bytes32 p2pPeerId, string calldata rpcEndpoint) external;
 
     // Life cycle ----------------------------------------------------------------------------------

@@ -11,7 +11,7 @@ import {
     ParamOutOfBounds,
     SetFull,
     SignerInUse,
-    TooFrequent,
+    TooEarly,
     TransferAmountMismatch,
     Unauthorized,
     UnknownValidator
@@ -346,17 +346,19 @@ contract RegistryTest is ConsensusFixture {
     }
 
     /// R9.
-    function test_updateEndpoint_oncePerEpoch() external {
+    function test_updateEndpoint_oncePerHour() external {
         launchWith(3);
+        uint256 due = 1_000_000 + 1 hours;
+        VM.warp(1_000_000);
         address owner = account(2);
         VM.prank(owner);
         consensus.updateEndpoint(2, PEER, "https://node.example:8545/rpc");
         assertEq(consensus.getValidator(2).p2pPeerId, PEER, "peer");
+        VM.warp(due - 1);
         VM.prank(owner);
-        VM.expectRevert(abi.encodeWithSelector(TooFrequent.selector, 1));
+        VM.expectRevert(abi.encodeWithSelector(TooEarly.selector, due));
         consensus.updateEndpoint(2, PEER, ENDPOINT);
-        submitTo(599);
-        submitTo(650);
+        VM.warp(due);
         VM.prank(owner);
         consensus.updateEndpoint(2, PEER, ENDPOINT);
     }

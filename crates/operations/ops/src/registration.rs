@@ -68,7 +68,7 @@ impl Checks {
         Ok(())
     }
 
-    /// Before a node ID and endpoint are published, which the contract allows once per epoch.
+    /// Before a node ID and endpoint are published, which the contract allows once per hour.
     pub async fn publishing(&self, owner: &Owner, (node_id, endpoint): (B256, &str)) -> Result<()> {
         if self.force {
             return Ok(());

@@ -184,7 +184,7 @@ pub(super) async fn validator(
                 ande_primitives::NodeId(view.p2pPeerId)
             ),
             format!(
-                "use the registered node key, or update the registration (once per epoch): ande \
+                "use the registered node key, or update the registration (once per hour): ande \
                  validator update --node-id {node} --endpoint {}",
                 quoted(&plain(&view.rpcEndpoint))
             ),

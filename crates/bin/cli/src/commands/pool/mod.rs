@@ -104,7 +104,7 @@ pub(crate) enum PoolCommand {
         #[command(flatten)]
         new_key: NewKeyArgs,
     },
-    /// Update the validator's node ID and endpoint; allowed once per epoch (operator only)
+    /// Update the validator's node ID and endpoint; allowed once per hour (operator only)
     #[command(after_help = "Example:\n  \
         ande pool update 0x8A79... --config node.toml --key operator.key \
         --endpoint http://node.example:8545")]

@@ -152,7 +152,7 @@ pub(crate) enum ValidatorCommand {
         /// Validator ID, or the address of its signer or owner
         who: String,
     },
-    /// Update the node ID and endpoint; allowed once per epoch
+    /// Update the node ID and endpoint; allowed once per hour
     Update {
         #[command(flatten)]
         key: OwnerKey,
