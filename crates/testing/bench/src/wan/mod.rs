@@ -7,6 +7,7 @@
 //! | `network` | the validators |
 //! | `client`, `heads` | the times of receipts and of blocks |
 //! | `latency`, `faults` | the measurements under load, and with a failing proposer |
+//! | `simplex` | another consensus protocol on the same links |
 
 mod client;
 mod emulator;
@@ -18,6 +19,7 @@ mod namespace;
 mod network;
 mod options;
 mod report;
+mod simplex;
 mod sockets;
 
 use std::{path::Path, time::Duration};
@@ -32,7 +34,7 @@ use self::{
     links::{Link, Links},
     network::Network,
     options::Case,
-    report::{FaultRow, Figures, Report, Row},
+    report::{FaultRow, Figures, Report, Row, SimplexRow},
 };
 use crate::options::Options;
 
@@ -53,13 +55,21 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     let is_worldwide = |case: &Case| matches!(case, Case::Lossy | Case::Faults);
     for &delay_ms in &wan.delays {
         let link = Link { delay_ms, jitter_ms: wan.jitter, loss_percent: wan.loss };
-        let links = Links::equal(options.validators, link).with(&wan.links);
+        let links = || Links::equal(options.validators, link).with(&wan.links);
         if !wan.cases.iter().all(is_worldwide) {
             say(&format!("{} validators, {delay_ms} ms apart", options.validators));
             let dir = dir.join(format!("{delay_ms}-ms"));
-            let network = Network::start(options, &dir, &emulator, links).await?;
+            let network = Network::start(options, &dir, &emulator, links()).await?;
             benchmark.equal_links(&network, delay_ms).await?;
+            let pace = (network.target.block_time(), network.target.cluster()?.config().rotation);
             network.target.stop().await?;
+            if let Some(programs) = &wan.simplex {
+                let (dir, links) = (dir.join("simplex"), (&emulator, links()));
+                let time = Duration::from_secs(wan.load_seconds.into());
+                let finality_ms = simplex::finality_ms(programs, &dir, links, pace, time).await?;
+                say(&format!("Simplex: {finality_ms} ms to finality"));
+                benchmark.report.simplex.push(SimplexRow { delay_ms, finality_ms });
+            }
         }
     }
     if wan.cases.iter().any(is_worldwide) {
@@ -83,9 +93,10 @@ impl Benchmark<'_> {
         let Options { wan, repeats, .. } = self.options;
         let (delay, block_time) =
             (Duration::from_millis(delay_ms.into()), network.target.block_time());
+        // A height takes three delays, even if the block time is shorter.
+        let interval = block_time.max(3 * delay);
         for &case in &wan.cases {
-            // A height takes three delays, even if the block time is shorter.
-            let Some(load) = Load::of(case, block_time.max(3 * delay)) else { continue };
+            let Some(load) = Load::of(case, interval) else { continue };
             load.warm_up(network).await?;
             let mut figures = Vec::new();
             for _ in 0..*repeats {
@@ -97,7 +108,7 @@ impl Benchmark<'_> {
                 case,
                 validators: network.target.pids().len(),
                 delay_ms: Some(delay_ms),
-                limit_ms: Some((4 * delay + block_time / 2).as_millis()),
+                limit_ms: Some((4 * delay + interval / 2).as_millis()),
                 figures: Figures::of_repeats(&figures),
             });
         }

@@ -1,5 +1,7 @@
 //! The command line of the WAN benchmark.
 
+use std::path::PathBuf;
+
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 
@@ -52,6 +54,10 @@ pub(crate) struct WanOptions {
     /// With --wan: another link between two validators, such as `1-3=120,5,0.5`; may be repeated.
     #[arg(long = "link", value_name = "A-B=DELAY,JITTER,LOSS", requires = "wan")]
     pub(super) links: Vec<PairLink>,
+    /// With --delays: also run commonware's Simplex. The directory must have the programs of
+    /// `cargo install alto-validator alto-deploy`.
+    #[arg(long, value_name = "DIR", requires = "wan")]
+    pub(super) simplex: Option<PathBuf>,
     /// With --wan: the duration of each load, in seconds.
     #[arg(long, value_name = "SECONDS", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=120), requires = "wan")]
     pub(super) load_seconds: u32,

@@ -50,7 +50,7 @@ pub(super) struct Row {
     pub(super) validators: usize,
     /// The one-way delay, unless the distances are unequal.
     pub(super) delay_ms: Option<u16>,
-    /// Four delays plus half the configured block time.
+    /// Four delays plus half the shortest possible time between blocks.
     pub(super) limit_ms: Option<u128>,
     #[serde(flatten)]
     pub(super) figures: Figures,
@@ -63,9 +63,17 @@ pub(super) struct FaultRow {
     pub(super) gaps_ms: Vec<u64>,
 }
 
+/// The median time from a block's timestamp to its finality in Simplex.
+#[derive(Debug, Serialize)]
+pub(super) struct SimplexRow {
+    pub(super) delay_ms: u16,
+    pub(super) finality_ms: f64,
+}
+
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Report {
     pub(super) loads: Vec<Row>,
+    pub(super) simplex: Vec<SimplexRow>,
     pub(super) faults: Vec<FaultRow>,
 }
 
@@ -78,6 +86,9 @@ impl fmt::Display for Report {
             writeln!(f, "{HEAD}")?;
         }
         self.loads.iter().try_for_each(|row| writeln!(f, "{row}"))?;
+        for SimplexRow { delay_ms, finality_ms } in &self.simplex {
+            write!(f, "\nSimplex, {delay_ms} ms apart: {finality_ms} ms to finality")?;
+        }
         for FaultRow { fault, gaps_ms } in &self.faults {
             let middle = median(gaps_ms.iter().map(|gap| *gap as f64));
             let longest = gaps_ms.iter().max().unwrap_or(&0);
