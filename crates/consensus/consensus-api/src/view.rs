@@ -66,6 +66,8 @@ pub struct View {
     pub proposer: Option<Address>,
     /// Whether that is this node.
     pub is_proposer: bool,
+    /// The other nodes that will probably build the next blocks, and so need transactions first.
+    pub next_proposers: Vec<NodeId>,
     /// Whether this node is in the committee of the height.
     pub is_validator: bool,
     /// Height that the node's source of blocks says to have; 0 where the engine asks none.

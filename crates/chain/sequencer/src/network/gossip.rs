@@ -17,12 +17,17 @@ use tokio_util::sync::CancellationToken;
 use tracing::debug;
 
 use super::{
-    gossip_pace::{GossipPace, Request},
+    gossip_pace::{GossipPace, LONG, Request},
     gossip_queue::{self, BATCH, QUEUE},
 };
 
-/// Concurrent requests to one peer, so that network latency does not limit throughput.
+/// Concurrent large requests to one peer, so that network latency does not limit throughput.
 const IN_FLIGHT: usize = 4;
+/// The number of small requests that take the place of a large one. A distant proposer gets many of
+/// them within one round trip.
+const SMALL_PER_LARGE: u32 = 4;
+/// The size from which a request is large even if it has few transactions.
+const LARGE_BYTES: usize = 32 << 10;
 /// Pause after a failed request.
 const RETRY: Duration = Duration::from_millis(200);
 /// Requests for one batch before it is given up.
@@ -169,13 +174,18 @@ async fn send_all(
     mut incoming: gossip_queue::Receiver,
     stop: CancellationToken,
 ) {
-    let (slots, mut last) = (Arc::new(Semaphore::new(IN_FLIGHT)), None);
+    let slots = Arc::new(Semaphore::new(IN_FLIGHT * SMALL_PER_LARGE as usize));
+    let mut last = None;
     loop {
         let peers = link.peers.borrow().len();
         // First a free slot: while there is none, the next batch grows.
         let next = async {
-            let slot = slots.clone().acquire_owned().await;
-            (slot, incoming.gather(link.pace.due(last, peers)).await)
+            let mut slot = slots.clone().acquire_many_owned(SMALL_PER_LARGE).await.ok();
+            let batch = incoming.gather(link.pace.due(target.node_id, last, peers)).await;
+            if !is_large(&batch) {
+                slot = slot.and_then(|mut slot| slot.split(1));
+            }
+            (slot, batch)
         };
         let (slot, batch) = tokio::select! {
             () = stop.cancelled() => return,
@@ -195,6 +205,10 @@ async fn send_all(
         });
         last = Some(Request { sent: Instant::now(), transactions, answer });
     }
+}
+
+fn is_large(batch: &[Bytes]) -> bool {
+    batch.len() >= LONG || batch.iter().map(|raw| raw.len()).sum::<usize>() >= LARGE_BYTES
 }
 
 async fn send(link: &Link, target: &PeerTarget, batch: &[Bytes]) {

@@ -1,11 +1,12 @@
 //! When a peer gets a list of transactions that is not full.
 //!
 //! A request costs as much as dozens of transactions, so a node sends few while it is busy or the next block is far.
-//! After a pause it sends at once.
+//! After a pause it sends at once. The proposers of the next blocks get short lists almost at once.
 
 use std::time::Duration;
 
 use ande_consensus_api::View;
+use ande_primitives::NodeId;
 use ande_util::clock::Scheduled;
 use tokio::{
     sync::watch,
@@ -17,8 +18,10 @@ use tokio::{
 const GATHER: Duration = Duration::from_millis(50);
 /// With many peers so much for each: otherwise every request would have one transaction.
 const GATHER_PER_PEER: Duration = Duration::from_millis(2);
+/// A proposer of the next blocks gets short lists this many times as often as the minimum allows.
+const PROPOSER_SPEEDUP: u32 = 4;
 /// Transactions of a long list.
-const LONG: usize = 32;
+pub(super) const LONG: usize = 32;
 /// Long lists in the time of a block.
 const LONG_PER_BLOCK: u32 = 5;
 /// A list waits only for a part of the time until the next block: that is an estimate, and the way takes time too.
@@ -49,9 +52,12 @@ impl Default for GossipPace {
 }
 
 impl GossipPace {
-    /// Resolves when the next list follows the `last` one.
-    pub(super) async fn due(&self, last: Option<Request>, peers: usize) {
+    /// Resolves when the next list for `peer` follows the `last` one.
+    pub(super) async fn due(&self, peer: NodeId, last: Option<Request>, peers: usize) {
         let Some(Request { sent, transactions, answer }) = last else { return };
+        if transactions < LONG && self.view.borrow().next_proposers.contains(&peer) {
+            return sleep_until(sent + least_gather_time(peers) / PROPOSER_SPEEDUP).await;
+        }
         let next_block = self.view.borrow().next_block.map_or(sent, Instant::from_std);
         let rest = next_block.saturating_duration_since(sent);
         sleep_until(sent + gather_time(transactions, peers, self.block_time.now(), rest)).await;
@@ -69,11 +75,14 @@ fn gather_time(
     block_time: Duration,
     rest: Duration,
 ) -> Duration {
-    let least = GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)));
     let busy = if transactions < LONG { Duration::ZERO } else { block_time / LONG_PER_BLOCK };
     // The pause for a long list ends in time for the block.
     let busy = if rest > GATHER { busy.min(rest.saturating_sub(GATHER)) } else { busy };
-    busy.max(rest / PART_OF_REST).min(GATHER_MOST).max(least)
+    busy.max(rest / PART_OF_REST).min(GATHER_MOST).max(least_gather_time(peers))
+}
+
+fn least_gather_time(peers: usize) -> Duration {
+    GATHER.max(GATHER_PER_PEER.saturating_mul(peers.try_into().unwrap_or(u32::MAX)))
 }
 
 #[cfg(test)]
@@ -81,6 +90,22 @@ mod tests {
     use futures::FutureExt as _;
 
     use super::*;
+
+    const PEER: NodeId = NodeId(alloy_primitives::B256::ZERO);
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_next_proposer_gets_a_short_list_before_the_usual_time() {
+        let is_prompt = async |next_proposers, transactions| {
+            let view = watch::channel(View { next_proposers, ..View::default() }).1;
+            let pace = GossipPace { view, ..GossipPace::default() };
+            let (sent, answer) = (Instant::now(), tokio::spawn(async {}));
+            pace.due(PEER, Some(Request { sent, transactions, answer }), 3).await;
+            sent.elapsed() < GATHER / 2
+        };
+        assert!(is_prompt(vec![PEER], LONG - 1).await);
+        assert!(!is_prompt(vec![PEER], LONG).await);
+        assert!(!is_prompt(Vec::new(), 1).await);
+    }
 
     #[test]
     fn a_busy_node_sends_at_most_500_requests_a_second_that_are_not_full() {
@@ -129,9 +154,9 @@ mod tests {
         let (_, view) =
             watch::channel(View { next_block: Some((sent + far).into_std()), ..View::default() });
         let pace = GossipPace { block_time: far.into(), view };
-        assert!(pace.due(None, 3).now_or_never().is_some());
+        assert!(pace.due(PEER, None, 3).now_or_never().is_some());
         let last = Request { sent, transactions: 1, answer: tokio::spawn(async {}) };
-        pace.due(Some(last), 3).await;
+        pace.due(PEER, Some(last), 3).await;
         assert!(sent.elapsed() >= GATHER_MOST);
     }
 
@@ -142,7 +167,7 @@ mod tests {
             let sent = Instant::now();
             // Timers end in their order, however busy the machine is.
             let between = sleep_until(sent + (GATHER + GATHER_MOST) / 2);
-            let due = pace.due(Some(Request { sent, transactions, answer }), 3);
+            let due = pace.due(PEER, Some(Request { sent, transactions, answer }), 3);
             tokio::select! {
                 biased;
                 () = due => true,
@@ -153,7 +178,7 @@ mod tests {
         assert!(is_prompt(LONG - 1, never()).await);
         assert!(is_prompt(LONG, tokio::spawn(async {})).await);
         let sent = Instant::now();
-        pace.due(Some(Request { sent, transactions: LONG, answer: never() }), 3).await;
+        pace.due(PEER, Some(Request { sent, transactions: LONG, answer: never() }), 3).await;
         assert!(sent.elapsed() >= GATHER_MOST);
     }
 }

@@ -17,7 +17,7 @@ use std::{
 use ande_consensus_api::{
     AppError, EngineError, EnginePhase, PeerAddress, SET_WAIT_NOTICE, StartHeight, View,
 };
-use ande_primitives::{EpochSet, Height, QuorumFraction, Round};
+use ande_primitives::{EpochSet, Height, NodeId, QuorumFraction, Round};
 use malachitebft_core_types::HeightParams;
 use malachitebft_engine::sync::SyncMsg;
 use ractor::RpcReplyPort;
@@ -37,6 +37,9 @@ use crate::{
 
 /// Delay before the application is called again after a transient error.
 const RETRY_DELAY: Duration = Duration::from_millis(500);
+/// The number of heights whose proposers get transactions first. A transaction that leaves during one
+/// height can arrive after the next block was built.
+const PROPOSERS_AHEAD: u64 = 3;
 
 impl Service {
     /// Handles Malachite's request for its first height.
@@ -66,7 +69,9 @@ impl Service {
             // none.
             self.shared.sync.send(SyncMsg::Decided(start.parent.height.into()));
         }
+        let next_proposers = self.next_proposers(&start);
         self.shared.view.send_modify(|view| {
+            view.next_proposers = next_proposers;
             view.phase = if is_first { EnginePhase::Starting } else { EnginePhase::Deciding };
             view.height = height;
             view.round = Round(0);
@@ -87,6 +92,17 @@ impl Service {
         self.state.upcoming = Some(Upcoming { start, ready: None });
         self.show_idle();
         self.check_tips();
+    }
+
+    /// Returns the peers that propose this height and the next ones if no round is lost.
+    fn next_proposers(&self, start: &StartHeight) -> Vec<NodeId> {
+        let set = &start.set;
+        let heights = (0..PROPOSERS_AHEAD).map(|ahead| Height(start.height.0 + ahead));
+        let signers = Vec::from_iter(heights.map(|height| {
+            set.proposer_address(height, set.rules.skip_base(start.height, start.skip_base, height))
+        }));
+        let peers = self.peers.borrow();
+        peers.iter().filter(|it| signers.contains(&it.signer)).map(|it| it.node_id).collect()
     }
 
     /// Updates the leader metrics with the outcome of the height before `next`.

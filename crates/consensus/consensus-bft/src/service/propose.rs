@@ -72,7 +72,9 @@ impl Service {
                 AbortOnDropHandle::new(tokio::spawn(keep_calling(shared.clone(), height, nonce)))
             });
             if called {
-                let grace = (shared.config.timing.now().block_time / 4).min(MAX_WORK_WAIT);
+                // An empty block would delay the transactions by a whole block time.
+                let block_time = shared.config.timing.now().block_time;
+                let grace = (block_time / 4).max(block_time.min(timeout / 12)).min(MAX_WORK_WAIT);
                 // The block is built whether or not work arrives.
                 let _ = tokio::time::timeout(grace, shared.app.work(&turn.start.parent)).await;
             }
