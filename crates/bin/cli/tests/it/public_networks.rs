@@ -13,6 +13,7 @@ use ande_config::{NetworkContracts, NetworkFile, NetworkSettings};
 use ande_contracts::{AndeConsensus, AndeGate};
 use ande_deploy::genesis::{Executor, L2_CHAIN_ID};
 use ande_devnet::{Account, Anvil, OnOrphan};
+use ande_l1::test_support::unreliable::Unreliable;
 use ande_primitives::fees::{AndeFees, FUND};
 use axum::{Json, Router, routing::post};
 use serde_json::{Value, json, value::RawValue};
@@ -52,20 +53,6 @@ async fn proxy(upstream: String, own: fn(&Value) -> Option<Value>) -> String {
     let url = format!("http://{}", listener.local_addr().unwrap());
     tokio::spawn(axum::serve(listener, Router::new().route("/", post(respond))).into_future());
     url
-}
-
-/// Mines two blocks on top of each transaction, for which commands wait on a public L1.
-async fn confirm_transactions(anvil: String) {
-    let l1 = ProviderBuilder::new().connect_http(anvil.parse().unwrap());
-    while let Ok(head) = l1.get_block_number().await {
-        for number in head.saturating_sub(1)..=head {
-            if l1.get_block_transaction_count_by_number(number.into()).await.unwrap() > Some(0) {
-                l1.raw_request::<_, Value>("evm_mine".into(), ()).await.unwrap();
-                break;
-            }
-        }
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 /// A user with a funded `my.key`, a `network.json`, and a Sepolia node on the same machine.
@@ -235,7 +222,7 @@ async fn the_test_genesis_stays_on_this_machine() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let user = User::new().await;
-    tokio::spawn(confirm_transactions(user.anvil.url()));
+    let l1 = Unreliable::start(&user.anvil.url().parse().unwrap(), "cluster settle");
     let listeners = node::Listeners::free();
     let (rpc, env) = (&listeners.rpc, listeners.env());
     let dir = user.dir.path();
@@ -247,7 +234,7 @@ async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
 
     let settle = format!(
         "cluster settle --config node-1/node.toml --l1-rpc {}/?apikey=secret --owner-key my.key",
-        user.l1
+        l1.url
     );
     assert_rejected(ande(dir, &settle, &env).await, "--stake-owners");
     let holder = ande_signing::keys::create_validator_key(&dir.join("stake.key")).unwrap();
@@ -273,4 +260,5 @@ async fn a_cluster_settles_on_a_public_l1_with_the_production_contracts() {
     let allow = format!("owner allow {THIEF} --config node-1/node.toml --key my.key");
     let said = ande(dir, &allow, &env).await.unwrap();
     assert!(said.contains("scheduled"), "{said}");
+    l1.finish(&said);
 }

@@ -2,7 +2,8 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
+    fs::{self, File},
+    io::Write as _,
     ops::Range,
     time::{Duration, Instant},
 };
@@ -19,7 +20,7 @@ use serde_json::Value;
 use crate::{
     bridge::round_trip,
     cluster_changes::{change, changed},
-    documents::{fenced, path, read, run, run_despite_faults},
+    documents::{fenced, path, read, run},
     forced::{consumed, force},
     rebuild::{lose_data, restore_one, restored, verify_up_to, wait_final},
 };
@@ -233,15 +234,12 @@ async fn settle(cluster: &mut TestCluster) -> Result<u64> {
             let early = run(others, &variables, &dirs[2]).await.err().wrap_err("out of order")?;
             ensure!(early.to_string().contains("--any-order"), "{early}");
         }
-        let (said, url) = run_despite_faults("cluster settle", &block, &variables, dir).await?;
+        let said = run(&block, &variables, dir).await?;
         let consensus = said.lines().find_map(|line| line.strip_prefix("consensus "));
         let consensus = consensus.wrap_err_with(|| said.clone())?.trim();
         variables.insert("CONSENSUS".to_owned(), consensus.to_owned());
         let config = cluster.cluster().nodes()[index].config_file();
-        fs::write(
-            &config,
-            fs::read_to_string(&config)?.replace(&url, l1.trim_end_matches('/')) + LOCAL,
-        )?;
+        File::options().append(true).open(config)?.write_all(LOCAL.as_bytes())?;
     }
     let (done, said) = change(cluster, 0, &["promote", &cluster.node(1)?.rpc_url()]).await?;
     ensure!(!done && said.contains("will seat the members"), "{said}");

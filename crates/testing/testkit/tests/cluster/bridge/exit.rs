@@ -111,7 +111,7 @@ impl User {
     /// Runs `ande bridge` behind an unreliable endpoint, and checks its output.
     async fn despite_faults(&self, command: &str, flags: &str, text: &str) -> Result<()> {
         let (name, line) = (format!("bridge {command}"), format!("ande bridge {command} {flags}"));
-        let (said, _) = run_despite_faults(&name, &line, &self.variables, &self.dir).await?;
+        let said = run_despite_faults(&name, &line, &self.variables, &self.dir).await?;
         ensure!(said.contains(text), "{line}: {said}");
         Ok(())
     }

@@ -185,8 +185,7 @@ async fn the_sponsor_pays(cluster: &TestCluster, user: &User, force: &str) -> Re
     let (l1, pot) = (cluster.l1()?, local_sponsor()?);
     let fee = cluster.coordinator()?.forcedState().call().await?.fee;
     let before = (l1.get_balance(user.address).await?, l1.get_balance(pot).await?);
-    let (said, _) =
-        run_despite_faults("tx force --proof", force, &user.variables, &user.dir).await?;
+    let said = run_despite_faults("tx force --proof", force, &user.variables, &user.dir).await?;
     cluster.say(&format!("{}\n{said}", force.trim()));
     ensure!(said.contains("included in block"), "{said}");
     let hash = said.lines().find_map(|line| line.split(' ').next()?.parse().ok());

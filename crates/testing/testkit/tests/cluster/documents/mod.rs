@@ -91,18 +91,17 @@ pub(crate) async fn run(
     Ok(said)
 }
 
-/// Runs one block with an unreliable endpoint in place of `$L1`. Returns what the block said, and
-/// the URL of that endpoint, which no longer exists.
+/// Runs one block with an unreliable endpoint in place of `$L1`, and returns what it said.
 pub(crate) async fn run_despite_faults(
     name: &str,
     block: &str,
     variables: &BTreeMap<String, String>,
     dir: &Path,
-) -> Result<(String, String)> {
+) -> Result<String> {
     let endpoint = Unreliable::start(&variables["L1"].parse()?, name);
-    let (mut variables, url) = (variables.clone(), endpoint.url.clone());
-    variables.insert("L1".to_owned(), url.clone());
+    let mut variables = variables.clone();
+    variables.insert("L1".to_owned(), endpoint.url.clone());
     let said = run(block, &variables, dir).await?;
     endpoint.finish(&said);
-    Ok((said, url))
+    Ok(said)
 }

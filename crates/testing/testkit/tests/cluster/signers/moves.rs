@@ -61,8 +61,8 @@ async fn scenario(cluster: &TestCluster) -> Result<()> {
     ensure!(fs::read_to_string(node.config_file())? == before);
     fs::remove_dir(trial)?;
     variables.insert("L1".into(), cluster.cluster().l1_url());
-    let move_in = format!("ANDE_L1__RPC_URLS=\"['$L1']\" {}", move_in.trim_start());
-    cluster.say(&run_despite_faults("signer move", &move_in, &variables, dir).await?.0);
+    let move_in = format!(r#"ANDE_L1__RPC_URLS="[\"$L1\"]" {}"#, move_in.trim_start());
+    cluster.say(&run_despite_faults("signer move", &move_in, &variables, dir).await?);
     ensure!(!dir.join("validator.key").exists() && !dir.join("validator.key.guard").exists());
     wait_role(cluster, MOVED, "active").await?;
     wait_vote(&chain, validator).await?;
