@@ -23,23 +23,27 @@ pub(super) enum Arrivals {
     Random(u32),
     /// With this pause between them.
     Every(Duration),
+    /// This many at once, every second.
+    Bursts(u32),
 }
 
 impl Arrivals {
     /// Returns the number of transactions in this many seconds.
     pub(super) fn count(self, seconds: u32) -> usize {
         match self {
-            Self::Random(rate) => (rate * seconds) as usize,
+            Self::Random(rate) | Self::Bursts(rate) => (rate * seconds) as usize,
             Self::Every(pause) => (f64::from(seconds) / pause.as_secs_f64()).ceil() as usize,
         }
     }
 
-    fn pause(self, random: &mut StdRng) -> Duration {
+    /// Returns the pause before the transaction with this number.
+    fn pause(self, number: u32, random: &mut StdRng) -> Duration {
         match self {
             Self::Random(rate) => {
                 Duration::from_secs_f64(-(1.0 - random.random::<f64>()).ln() / f64::from(rate))
             }
             Self::Every(pause) => pause,
+            Self::Bursts(size) => Duration::from_secs(number.is_multiple_of(size).into()),
         }
     }
 }
@@ -53,8 +57,9 @@ pub(super) async fn send(
 ) -> Result<Vec<Duration>> {
     let nodes: Vec<_> = endpoints.iter().map(|it| Node(*it, Mutex::default())).collect();
     let (mut random, mut due) = (StdRng::seed_from_u64(0), Instant::now());
-    let requests = transactions.iter().zip(nodes.iter().cycle()).map(|(transaction, node)| {
-        due += arrivals.pause(&mut random);
+    let requests = (0..).zip(transactions).zip(nodes.iter().cycle());
+    let requests = requests.map(|((number, transaction), node)| {
+        due += arrivals.pause(number, &mut random);
         node.send_at(due, transaction)
     });
     let mut latencies: Vec<_> = requests.collect::<FuturesUnordered<_>>().try_collect().await?;

@@ -13,7 +13,9 @@ use super::{
 };
 use crate::{drive::percentile, process::Usage, signed::Work};
 
-const LARGE_BLOCK_BYTES: f64 = 750_000.0;
+/// A burst of the large case, which one block can hold.
+const LARGE_BLOCK_BYTES: usize = 750_000;
+const LARGE_BLOCK_TRANSACTIONS: u32 = 50;
 /// The size of a transaction without its calldata.
 const ENVELOPE_BYTES: usize = 120;
 /// The duration of the load that precedes a measurement and lets TCP find its window.
@@ -29,16 +31,14 @@ pub(super) struct Load {
 impl Load {
     pub(super) const LIGHT: Self = Self { work: Work::Transfer, arrivals: Arrivals::Random(20) };
 
-    /// Returns the load of a case on equal links, where blocks are `interval` apart at best.
-    pub(super) fn of(case: Case, interval: Duration) -> Option<Self> {
-        let busy = Arrivals::Random(200);
+    /// Returns the load of a case on equal links.
+    pub(super) fn of(case: Case) -> Option<Self> {
         let (work, arrivals) = match case {
             Case::Light => return Some(Self::LIGHT),
-            Case::Busy => (Work::Transfer, busy),
+            Case::Busy => (Work::Transfer, Arrivals::Random(200)),
             Case::Large => {
-                let per_block = busy.count(1) as f64 * interval.as_secs_f64();
-                let bytes = (LARGE_BLOCK_BYTES / per_block) as usize;
-                (Work::Calldata(bytes.saturating_sub(ENVELOPE_BYTES)), busy)
+                let bytes = LARGE_BLOCK_BYTES / LARGE_BLOCK_TRANSACTIONS as usize;
+                (Work::Calldata(bytes - ENVELOPE_BYTES), Arrivals::Bursts(LARGE_BLOCK_TRANSACTIONS))
             }
             Case::Idle => (Work::Calldata(100_000), Arrivals::Every(Duration::from_secs(5))),
             Case::Lossy | Case::Faults => return None,

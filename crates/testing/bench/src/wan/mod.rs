@@ -96,7 +96,7 @@ impl Benchmark<'_> {
         // A height takes three delays, even if the block time is shorter.
         let interval = block_time.max(3 * delay);
         for &case in &wan.cases {
-            let Some(load) = Load::of(case, interval) else { continue };
+            let Some(load) = Load::of(case) else { continue };
             load.warm_up(network).await?;
             let mut figures = Vec::new();
             for _ in 0..*repeats {

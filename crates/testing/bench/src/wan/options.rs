@@ -16,7 +16,7 @@ pub(super) enum Case {
     Light,
     /// 200 transfers per second.
     Busy,
-    /// 200 transactions per second, whose calldata makes blocks of 750 kB.
+    /// A burst of 750 kB every second, in 50 transactions.
     Large,
     /// One transaction of 100 kB after each idle pause of five seconds.
     Idle,
