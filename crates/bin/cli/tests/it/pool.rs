@@ -157,7 +157,7 @@ async fn an_imitation_and_a_pool_of_another_chain_get_no_deposit() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pool_and_a_validator_leave_jail_and_the_pool_collects_and_changes_its_keys() {
+async fn a_pool_collects_rewards_and_it_and_a_validator_leave_jail_and_change_their_endpoints() {
     let chain = Chain::start_with(JAIL_PLAN).await;
     let (l1, key) = (&chain.l1, chain.account(9, 1_000).await);
     let pool = chain.create(&format!("--key {key} --bond 100"));
@@ -206,6 +206,10 @@ async fn a_pool_and_a_validator_leave_jail_and_the_pool_collects_and_changes_its
     let validator = &chain.pool(&format!("show {pool}"))["validator"];
     assert_eq!(validator["signer"], format!("{:#x}", next.key.address()));
     assert_eq!(validator["endpoint"], "http://127.0.0.1:2");
+    let node = others[0].node.id();
+    let update = format!("validator update --key {second} --node-id {node} --endpoint {ENDPOINT}0");
+    json(l1, &format!("{update} --json").split(' ').collect::<Vec<_>>());
+    assert_eq!(consensus.getValidator(2).call().await.unwrap().rpcEndpoint, "http://127.0.0.1:10");
 
     l1.rpc("evm_increaseTime", (400 * 86_400,)).await;
     l1.mine(1).await;
