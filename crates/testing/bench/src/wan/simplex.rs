@@ -1,6 +1,6 @@
 //! Runs commonware's Simplex on the same links, as the `validator` program of `alto-validator`.
 //!
-//! Its blocks are empty and it executes nothing, so its time to finality is that of consensus alone.
+//! The program makes empty blocks and executes nothing, so the figure measures consensus alone.
 
 use std::{
     fs,
