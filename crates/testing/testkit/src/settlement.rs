@@ -9,9 +9,12 @@ use alloy::{
     primitives::{Address, U256},
     providers::{DynProvider, Provider as _},
 };
-use ande_client::wait::wait_until;
+use ande_client::{
+    send::{Call, send},
+    wait::wait_until,
+};
 use ande_contracts::{AndeConsensus, AndeSequencerCoordinator};
-use ande_devnet::{Account, cli_binary};
+use ande_devnet::{Account, BANK_KEY, cli_binary};
 use eyre::Result;
 
 use crate::{TestCluster, run_program, wait_rising};
@@ -121,15 +124,17 @@ impl TestCluster {
     /// Starts the halted chain again, once enough validators said that they are there.
     ///
     /// # Errors
-    /// After `limit`.
+    /// `limit` has passed, or the transaction fails.
     pub async fn relaunch(&self, limit: Duration) -> Result<()> {
         let consensus = self.consensus()?;
         wait_until("enough validators are there", limit, async || {
             Ok(consensus.relaunch().call().await.is_ok().then_some(()))
         })
         .await?;
-        consensus.relaunch().send().await?.get_receipt().await?;
-        Ok(())
+        // A further confirmation can precede the call and raise its gas, so the call needs the
+        // margin that commands add.
+        let call = Call::new(*consensus.address(), &AndeConsensus::relaunchCall {});
+        send(&self.cluster().l1_url().parse()?, &call, &BANK_KEY.parse()?).await.map(drop)
     }
 
     /// Waits until the contract accepted a batch that reaches `height`.
