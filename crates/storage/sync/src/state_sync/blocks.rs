@@ -21,8 +21,9 @@ use crate::{
     links::Links,
 };
 
-/// Maximum number of blocks after the first one.
-pub(crate) const MAX_BLOCKS: u64 = 100_000;
+/// Maximum number of blocks after the first one. During an outage of L1 a chain can make the blocks of
+/// three epochs, which are 864,000 at the shortest block time.
+pub(crate) const MAX_BLOCKS: u64 = 1_000_000;
 /// Maximum size of the file.
 const MAX_FILE_BYTES: u64 = 4 << 30;
 

@@ -46,7 +46,9 @@ impl<'a> Chains<'a> {
 
     /// Starts the nodes of a subject, with an L1.
     pub(super) async fn nodes(&self, subject: Subject, block_time: Duration) -> Result<Target> {
-        Target::healthy(self.config(subject, Mode::Contract, block_time)?).await
+        let config = self.config(subject, Mode::Contract, block_time)?;
+        let has_fees = self.options.contracts.fees;
+        Target::healthy(if has_fees { target::with_fees(config)? } else { config }).await
     }
 
     pub(super) fn config(

@@ -67,6 +67,9 @@ pub(crate) struct ContractOptions {
     /// fee cap of the transactions after about 100 full blocks.
     #[arg(long, value_name = "GAS", default_value_t = LOCAL_GAS_LIMIT, value_parser = clap::value_parser!(u64).range(MIN_SCHEDULED_GAS_LIMIT..=LOCAL_GAS_LIMIT))]
     pub(super) gas_limit: u64,
+    /// Run the nodes with the fee rules of a new network, and so with an attester beside them.
+    #[arg(long, conflicts_with = "large_state")]
+    pub(super) fees: bool,
     /// Time between anvil's blocks, in milliseconds.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u64).range(1..))]
     pub(super) anvil_block_time_ms: u64,

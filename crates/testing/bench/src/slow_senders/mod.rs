@@ -15,10 +15,7 @@ use std::{
 
 use alloy::primitives::{Address, Bytes, U128};
 use ande_client::rpc::Rpc;
-use ande_deploy::{
-    fees::{Fees, testnet_schedule},
-    genesis::FUNDED_ACCOUNTS,
-};
+use ande_deploy::genesis::FUNDED_ACCOUNTS;
 use ande_devnet::{ClusterConfig, Mode};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde::Serialize;
@@ -113,11 +110,8 @@ pub(crate) async fn run(
         let config = ClusterConfig {
             block_time: Duration::from_millis(*millis),
             gas_limit: BLOCK_GAS,
-            fees: Some(Fees::L1),
-            fee_schedule: Some(testnet_schedule(Address::ZERO)),
             accounts: Some(contracts()),
-            ports: usual.ports.clone().with_free_attesters(1)?,
-            ..usual
+            ..target::with_fees(usual)?
         };
         let target = Target::healthy(config).await?;
         let measured = measure(&target, Duration::from_secs(seconds), say).await;

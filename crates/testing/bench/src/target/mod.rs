@@ -9,8 +9,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use alloy::primitives::Address;
 use ande_client::{rpc::Rpc, wait::wait_until};
 use ande_deploy::{
+    fees::{Fees, testnet_schedule},
     genesis::{Executor, L2_CHAIN_ID, account_key, genesis_file, write_genesis},
     nodes::node_config::NodeSettings,
 };
@@ -118,6 +120,16 @@ pub(crate) async fn start_alone(cluster: &mut Cluster, env: &[(&str, &str)]) -> 
         tokio::time::sleep(RESTART_POLL).await;
     }
     Ok(start.elapsed())
+}
+
+/// Adds the fee rules of a new network. They need a bridge, and so one attester.
+pub(crate) fn with_fees(config: ClusterConfig) -> Result<ClusterConfig> {
+    Ok(ClusterConfig {
+        fees: Some(Fees::L1),
+        fee_schedule: Some(testnet_schedule(Address::ZERO)),
+        ports: config.ports.with_free_attesters(1)?,
+        ..config
+    })
 }
 
 /// What [`start`] starts.

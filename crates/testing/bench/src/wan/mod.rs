@@ -24,6 +24,7 @@ mod sockets;
 
 use std::{path::Path, time::Duration};
 
+use ande_devnet::ClusterConfig;
 use eyre::Result;
 
 pub(crate) use self::options::WanOptions;
@@ -35,6 +36,7 @@ use self::{
     network::Network,
     options::Case,
     report::{FaultRow, Figures, Report, Row, SimplexRow},
+    simplex::Simplex,
 };
 use crate::options::Options;
 
@@ -61,12 +63,12 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
             let dir = dir.join(format!("{delay_ms}-ms"));
             let network = Network::start(options, &dir, &emulator, links()).await?;
             benchmark.equal_links(&network, delay_ms).await?;
-            let pace = (network.target.block_time(), network.target.cluster()?.config().rotation);
+            let ClusterConfig { block_time, rotation, .. } = *network.target.cluster()?.config();
             network.target.stop().await?;
             if let Some(programs) = &wan.simplex {
-                let (dir, links) = (dir.join("simplex"), (&emulator, links()));
-                let time = Duration::from_secs(wan.load_seconds.into());
-                let finality_ms = simplex::finality_ms(programs, &dir, links, pace, time).await?;
+                let duration = Duration::from_secs(wan.load_seconds.into());
+                let run = Simplex { programs, links: links(), block_time, rotation, duration };
+                let finality_ms = simplex::finality_ms(run, &emulator, &dir.join("simplex")).await?;
                 say(&format!("Simplex: {finality_ms} ms to finality"));
                 benchmark.report.simplex.push(SimplexRow { delay_ms, finality_ms });
             }

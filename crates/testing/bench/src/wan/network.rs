@@ -48,12 +48,14 @@ impl Network {
     ) -> Result<Self> {
         let block_time_ms = options.block_time_ms.unwrap_or(NetworkSettings::BLOCK_TIME_MS);
         let (rotation, windows_per_epoch) = default_schedule(block_time_ms.max(1));
+        let usual =
+            target::config(dir, Mode::Contract, links.validators(), options, &DEFAULT_L1_PACE)?;
         let mut config = ClusterConfig {
             block_time: Duration::from_millis(block_time_ms),
             rotation,
             windows_per_epoch,
             gas_limit: DEFAULT_GAS_LIMIT,
-            ..target::config(dir, Mode::Contract, links.validators(), options, &DEFAULT_L1_PACE)?
+            ..target::with_fees(usual)?
         };
         config.nodes.propose_timeout = None;
         let ports: Vec<_> = config.ports.nodes.iter().map(|it| vec![it.p2p, it.rpc]).collect();

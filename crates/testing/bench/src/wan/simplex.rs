@@ -29,13 +29,22 @@ const SETTINGS: &str = "--bootstrappers 1 --worker-threads 2 --log-level info --
 /// The blocks that each validator finalizes before the measurement, while its connections settle.
 const WARM_UP_BLOCKS: usize = 40;
 
+/// The settings of one measurement.
+pub(super) struct Simplex<'a> {
+    /// The directory of alto's programs.
+    pub(super) programs: &'a Path,
+    pub(super) links: Links,
+    pub(super) block_time: Duration,
+    /// The blocks of one leader's term.
+    pub(super) rotation: u32,
+    pub(super) duration: Duration,
+}
+
 /// Returns the median time from a block's timestamp until a validator has finalized it.
 pub(super) async fn finality_ms(
-    programs: &Path,
+    Simplex { programs, links, block_time, rotation, duration }: Simplex<'_>,
+    emulator: &Emulator,
     dir: &Path,
-    (emulator, links): (&Emulator, Links),
-    (block_time, rotation): (Duration, u32),
-    duration: Duration,
 ) -> Result<f64> {
     let count = links.validators();
     let generated = Command::new(programs.join("deploy"))
