@@ -17,6 +17,10 @@ pub(crate) fn run(args: &[OsString]) -> Result<ExitCode> {
         build.args(["--package", package]);
     }
     build.args(["--features", "ande-node/packaged,ande-bench/jemalloc"]);
+    // The censors of that case are an injected fault, which no other benchmark should carry.
+    if args.iter().any(|arg| arg.to_string_lossy().contains("censors")) {
+        build.args(["--features", "ande-node/failpoints"]);
+    }
     step("build for release (a first build takes ten minutes and more)", &mut build)?;
     devnet::run_instead("release/ande-bench", args)
 }

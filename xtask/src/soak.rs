@@ -12,7 +12,9 @@ use crate::{
 
 /// The cluster tests that inject many faults in a row. The checks leave them out, and run the
 /// shorter test of the same feature that stands beside each.
-pub(crate) const CAMPAIGNS: [&str; 10] = [
+pub(crate) const CAMPAIGNS: [&str; 11] = [
+    // censorship::a_censor_loses_its_window, and membership::downtime
+    "censorship::a_persistent_censor",
     // bridge::documented
     "bridge::history::",
     // monitoring::machines, and promtool's test of every alert

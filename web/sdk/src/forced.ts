@@ -1,10 +1,10 @@
 import { isAddressEqual, isHex, keccak256, parseEventLogs, parseTransaction, size } from 'viem'
-import type { Hash, Hex } from 'viem'
+import type { Address, Client, Hash, Hex } from 'viem'
 import { findL1Contract, type AndeChain, type L1Client, type L2Client } from './chain.js'
 import { AndeError } from './errors.js'
 import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
 import { requestNode } from './node.js'
-import { contractAt, l1Contract } from './utils/contract.js'
+import { contractAt, l1Contract, type Call } from './utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
 import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from './utils/status.js'
 import type { Status, WaitParameters } from './utils/status.js'
@@ -14,9 +14,29 @@ import { invalid } from './utils/validate.js'
 const MAX_FORCED_BYTES = 32_768
 
 /** Older contracts can replace their coordinator, so the consensus contract names the current one. */
-async function currentCoordinator(client: L1Client, chain: AndeChain) {
-  const address = await l1Contract(client, consensusAbi, chain, 'consensus').read('coordinator')
+async function coordinatorOf(client: Client, consensus: Address) {
+  const address = await contractAt(client, consensusAbi, consensus).read('coordinator')
   return contractAt(client, sequencerCoordinatorAbi, address)
+}
+
+function consensusOf(client: L1Client, chain: AndeChain): Address {
+  return l1Contract(client, consensusAbi, chain, 'consensus').address
+}
+
+async function currentCoordinator(client: L1Client, chain: AndeChain) {
+  return coordinatorOf(client, consensusOf(client, chain))
+}
+
+/** Returns the call that queues a transaction for `fee`, by default the queue's fee with a margin. */
+export async function enqueueCall(
+  client: Client,
+  consensus: Address,
+  transaction: Hex,
+  fee?: bigint,
+): Promise<Call & { value: bigint }> {
+  const coordinator = await coordinatorOf(client, consensus)
+  const value = fee ?? withFeeMargin((await coordinator.read('forcedState'))[3])
+  return { ...coordinator.encode('enqueueForced', transaction), value }
 }
 
 /** Adds a quarter to the queue's fee, which rises by a 64th with each entry that lands first. */
@@ -57,9 +77,8 @@ export async function forceTransaction(
   const { targetChain, serializedTransaction } = parameters
   checkTransaction(serializedTransaction, targetChain.id)
   return withSender(client, targetChain.sourceId, parameters, async (sender) => {
-    const coordinator = await currentCoordinator(client, targetChain)
-    const value = parameters.fee ?? withFeeMargin((await coordinator.read('forcedState'))[3])
-    return sender.send({ ...coordinator.encode('enqueueForced', serializedTransaction), value })
+    const consensus = consensusOf(client, targetChain)
+    return sender.send(await enqueueCall(client, consensus, serializedTransaction, parameters.fee))
   })
 }
 

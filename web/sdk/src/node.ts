@@ -26,6 +26,11 @@ export type NodeStatus = {
     finalized: number
   }
   consensus: { phase: string; height: number; epoch: number; proposer: Address | null }
+  /**
+   * The present validator set. `objections` counts a member's blocks that left out a transaction of
+   * this node's inclusion list since the node started. Only a validator's node has it.
+   */
+  validators: { id: number; signer: Address; objections?: number | null }[] | null
   /** Is `null` on a chain that does not settle on L1. */
   l1: {
     up: boolean

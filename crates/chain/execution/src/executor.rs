@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use alloy_primitives::{Address, B256, Bytes, map::B256Set};
+use alloy_primitives::{
+    Address, B256, Bytes,
+    map::{AddressSet, B256Set},
+};
 use ande_primitives::{ForcedOutcome, Transactions, fees::Report};
 use async_trait::async_trait;
 
@@ -86,6 +89,30 @@ pub struct TimeLimit {
     pub reserve: Duration,
     /// The hashes of the transactions that may use the reserve.
     pub reserved: B256Set,
+    /// The transactions that may start at any time.
+    pub listed: Option<Listed>,
+}
+
+/// Transactions of inclusion lists, which a proposer has added to a selection that may fill the block.
+#[derive(Clone, Debug)]
+pub struct Listed {
+    /// Each of these runs if the block so far is below both quotas, and is an ordinary one otherwise.
+    pub hashes: B256Set,
+    /// The quota of used gas.
+    pub gas: u64,
+    /// The quota of RLP-encoded bytes.
+    pub bytes: usize,
+    /// No ordinary transaction takes the block above this many bytes.
+    pub max_bytes: usize,
+}
+
+/// The results of an executed block that its header does not show.
+#[derive(Clone, Debug, Default)]
+pub struct Effects {
+    /// The gas that each transaction used.
+    pub gas: Vec<u64>,
+    /// Those of the requested accounts whose nonce the block changes.
+    pub changed_nonces: AddressSet,
 }
 
 impl From<Duration> for TimeLimit {
@@ -168,6 +195,12 @@ pub trait Executor: Send + Sync + 'static {
     /// The state cannot be read.
     fn terms(&self, _timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
         Ok(None)
+    }
+
+    /// Returns the effects of a block that was built or validated and is not committed yet. Returns
+    /// `None` for any other block, and without an EVM.
+    fn effects(&self, _block: B256, _accounts: &[Address]) -> Option<Effects> {
+        None
     }
 
     /// Builds a block on the head out of the forced entries, then of `transactions`, in the given

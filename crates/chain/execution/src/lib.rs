@@ -74,8 +74,8 @@ pub use evm::{
     simulation_code, system_contracts,
 };
 pub use executor::{
-    Attributes, BlockTerms, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,
-    PayloadStatus, Recovery, TimeLimit, is_full,
+    Attributes, BlockTerms, Effects, ExecHead, Executor, FeeReport, ForcedInput, InclusionIndex,
+    Listed, PayloadStatus, Recovery, TimeLimit, is_full,
 };
 pub use none::{DEFAULT_GAS_LIMIT, NoneExecutor, NoneGenesis};
 use payload::forced_included;

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alloy_primitives::{Address, Bytes};
-use ande_consensus_api::{TransactionIngress, Transfer, View};
+use ande_consensus_api::{InclusionView, TransactionIngress, Transfer, View};
 use ande_execution::{ClientStatus, EvmReader};
 use ande_l1::L1View;
 use ande_net::{http_server::IpNet, peer::Hello};
@@ -212,6 +212,8 @@ pub struct RpcServices {
     pub peers: PeerBook,
     /// The rules to come, and who is ready for them.
     pub forks: watch::Receiver<ForkOutlook>,
+    /// This validator's inclusion list and objections.
+    pub inclusion: watch::Receiver<InclusionView>,
     /// The node's posting account and its measurements of spending.
     pub finances: watch::Receiver<Finances>,
     /// The observations of the bridge's services.

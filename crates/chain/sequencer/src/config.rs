@@ -48,6 +48,8 @@ pub struct SequencerConfig {
     /// Whether this node also validates the forced transactions of certified blocks against the
     /// queue, as an attester must. Other nodes believe the quorum.
     pub audits_forced: bool,
+    /// Whether this node prevotes nil on a block that omits a due entry of its inclusion list.
+    pub enforces_lists: Scheduled<bool>,
 }
 
 impl SequencerConfig {
@@ -73,6 +75,7 @@ impl SequencerConfig {
             forced_settling: Duration::from_secs(4),
             own_second: false.into(),
             audits_forced: false,
+            enforces_lists: false.into(),
         }
     }
 

@@ -33,6 +33,10 @@ impl Application for BiasedVoter {
         self.chain.validate(start, candidate).await
     }
 
+    async fn objects(&self, start: &StartHeight, candidate: &Candidate) -> bool {
+        self.chain.objects(start, candidate).await
+    }
+
     async fn adopt(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
         self.chain.adopt(start, candidate).await
     }

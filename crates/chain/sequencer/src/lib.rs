@@ -28,7 +28,8 @@
 //!    ends early when time runs short, and shrinks when too much of the chain is unposted (DA
 //!    throttling).
 //! 2. **Validate.** Each validator checks the header, the timestamp, forced inclusion and the
-//!    [`Ordering`], executes the block, and stores it before voting.
+//!    [`Ordering`], executes the block, and stores it before voting. In round 0 it objects to a block
+//!    that omits a due entry of its inclusion list.
 //! 3. **Commit.** The certified block is stored with its certificate, then applied to the executor,
 //!    and then its transactions leave the mempool.
 //!

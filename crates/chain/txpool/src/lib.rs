@@ -34,6 +34,7 @@
 //! The proposer chooses which transactions a block has, but that set determines their order:
 //! highest effective tip first, each sender in nonce order, and the lower hash on a tie.
 //! [`order_by_tip`] produces this order, and validators verify it with [`check_order`].
+//! [`InclusionRules`] say which transactions of the validators' inclusion lists a block must have.
 //!
 //! # Invariants
 //!
@@ -45,6 +46,7 @@ mod account;
 mod delegation;
 mod error;
 mod horizon;
+mod inclusion;
 mod insertion;
 mod intrinsic;
 mod limits;
@@ -61,6 +63,7 @@ mod waiting;
 pub use account::{Account, AccountError, AccountSource, NextBlock, UnknownAccounts};
 pub use error::PoolError;
 pub use horizon::GossipPriority;
+pub use inclusion::{InclusionRules, Space};
 pub use insertion::{InsertKind, Inserted};
 pub use limits::PoolLimits;
 pub use order::{Rank, check_order, order_by_tip};

@@ -182,6 +182,12 @@ pub trait Application: Send + Sync + 'static {
     /// returns, so that it can be restreamed and committed.
     async fn validate(&self, start: &StartHeight, candidate: &Candidate) -> Verdict;
 
+    /// Whether this node prevotes nil on a valid candidate of round 0. The block stays valid, so the
+    /// node precommits it after a quorum of prevotes, and votes for it in later rounds.
+    async fn objects(&self, _start: &StartHeight, _candidate: &Candidate) -> bool {
+        false
+    }
+
     /// Validates a block whose certificate the engine has already verified. Unlike
     /// [`validate`](Self::validate), this does not wait for an unavailable external execution
     /// client, which only affects voting.

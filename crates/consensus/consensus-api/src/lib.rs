@@ -51,6 +51,7 @@ mod data_layer;
 mod engine;
 mod evidence;
 mod height_rules;
+mod inclusion;
 mod leadership_transfer;
 mod ports;
 mod seen_votes;
@@ -63,6 +64,7 @@ pub use data_layer::{DataLayer, DataLayerError};
 pub use engine::{EngineError, OrderingEngine};
 pub use evidence::{CheckpointEvidence, Evidence, SignedCheckpoint, SignedVote};
 pub use height_rules::{BuiltIn, HeaderError, StartError};
+pub use inclusion::InclusionView;
 pub use leadership_transfer::{Successor, Transfer};
 pub use ports::{
     BatchRoom, Heads, IngressClosed, ListIngress, PeerAddress, PoolStatus, PooledEntry,

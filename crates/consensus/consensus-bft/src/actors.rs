@@ -264,16 +264,14 @@ async fn spawn(
     };
 
     let log = config.log_path();
-    let mut wal =
-        platform.start_engine_wal(&log, registry, node.clone()).await.map_err(|error| {
-            EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
-        })?;
+    let wal = platform.start_engine_wal(&log, registry, node.clone()).await.map_err(|error| {
+        EngineError::Start(format!("cannot open the consensus WAL {}: {error}", log.display()))
+    })?;
     keep(wal.get_cell());
-    if let Some(height) = signer.earlier().height() {
-        let filter = ReplayFilter { wal, signer: address, height: height.into() };
-        (wal, _) = Actor::spawn(None, filter, ()).await.map_err(start_error)?;
-        keep(wal.get_cell());
-    }
+    let earlier = signer.earlier().height().map(Height::from);
+    let filter = ReplayFilter { wal, signer: address, earlier };
+    let (wal, _) = Actor::spawn(None, filter, ()).await.map_err(start_error)?;
+    keep(wal.get_cell());
 
     let network =
         Network::start(&*platform, &config, &identity, peers, progress, verifier.clone(), registry);

@@ -28,6 +28,8 @@ pub struct Adjustable {
     pub timeouts: ConsensusTimeouts,
     /// How batches are cut and posted.
     pub batcher: BatcherConfig,
+    /// Whether validators enforce their inclusion lists. Only a parameter switches this on.
+    pub enforces_lists: bool,
     mode: Mode,
     has_client: bool,
 }
@@ -57,6 +59,9 @@ impl Adjustable {
                 idle_interval: idle_interval.map(|idle| idle.max(interval)),
                 ..with_data(self.batcher, changed)
             },
+            enforces_lists: changed
+                .get(Parameter::InclusionLists)
+                .map_or(self.enforces_lists, |value| value == 1),
             ..self
         }
     }
@@ -76,6 +81,7 @@ impl Adjustable {
                 Parameter::BatchData,
                 PLACES.iter().position(|it| *it == place(batcher)).unwrap_or(0) as u64,
             ),
+            (Parameter::InclusionLists, self.enforces_lists.into()),
         ] {
             values.set(parameter, value.into());
         }
@@ -115,6 +121,7 @@ impl NodeConfig {
             heartbeat: self.chain.heartbeat,
             timeouts: self.timeouts,
             batcher: self.batcher,
+            enforces_lists: false,
             mode: self.mode,
             has_client: self.execution_client.is_some(),
         }
@@ -151,6 +158,7 @@ impl NetworkSettings {
             heartbeat: Duration::from_millis(self.heartbeat_ms),
             timeouts: checker.consensus(&Default::default(), block_time, mode, false),
             batcher: checker.batcher(&batcher, true, true),
+            enforces_lists: false,
             mode,
             has_client: false,
         }
@@ -177,7 +185,7 @@ mod tests {
         let entry = json!({
             "blockTimeMs": 500, "heartbeatMs": 7_000, "batchIntervalMs": 30_000,
             "batchIdleIntervalMs": 90_000, "batchMaxBytes": 300_000, "batchData": "celestia",
-            "time": 0,
+            "inclusionLists": 1, "time": 0,
         });
         let values = ParameterChange::list(&json!([entry]), 0).unwrap()[0].values().unwrap();
         let adjusted = changed(&NetworkSettings::default(), entry);

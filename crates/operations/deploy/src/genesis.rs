@@ -13,7 +13,7 @@ use alloy::{
 };
 use ande_contracts::{CREATE2_FACTORY, CREATE2_FACTORY_CODE};
 use ande_execution::{EvmGenesis, NoneGenesis, system_contracts};
-use ande_primitives::forks::Fork;
+use ande_primitives::forks::{Fork, Parameter};
 use clap::ValueEnum;
 use eyre::{ContextCompat as _, Result, WrapErr as _, bail, ensure};
 use serde::{Deserialize, Serialize, de::IgnoredAny};
@@ -143,6 +143,11 @@ pub fn add_accounts(dir: &Path, accounts: &Value) -> Result<B256> {
         }
         Ok(serde_json::to_string_pretty(&genesis)?)
     })
+}
+
+/// Makes the validators of a new chain enforce their inclusion lists from its first block on.
+pub fn enforce_inclusion_lists(genesis: &mut Value) {
+    genesis["config"]["parameters"] = json!([{ "time": 0, Parameter::InclusionLists.name(): 1 }]);
 }
 
 /// Parses the genesis of a new chain, both as JSON that can be edited without loss and as a chain.

@@ -26,6 +26,8 @@ const NODE_SERIES: &[(&str, &str, &str)] = &[
     ("ande_consensus_leader_failures_total", "", "0"),
     ("ande_consensus_refusals_total", "", "0"),
     ("ande_consensus_equivocations_total", "", "0"),
+    ("ande_inclusion_objections_total", "proposer=\"3\"", "1"),
+    ("ande_inclusion_abandoned_total", "", "0"),
     ("ande_chain_block_height", "", "0+5"),
     ("ande_chain_head_height", "head=\"latest\"", "0+5"),
     ("ande_chain_head_height", "head=\"safe\"", "0+5"),

@@ -4,9 +4,9 @@ use std::sync::{Arc, LazyLock};
 
 use alloy::primitives::Bytes;
 use ande_net::peer::{
-    CheckpointRequest, Hello, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE,
-    PATH_TRANSACTIONS, PeerAuth, PeerHandler, PeerRefusal, RequestHead, TransactionList, body_hash,
-    router,
+    CheckpointRequest, Hello, InclusionList, PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT,
+    PATH_HELLO, PATH_INCLUSION, PATH_SHARE, PATH_TRANSACTIONS, PeerAuth, PeerHandler, PeerRefusal,
+    RequestHead, TransactionList, body_hash, router,
 };
 use ande_primitives::{BatchHeader, Canonical as _, Checkpoint, NodeId, NodeKey, Signature};
 use async_trait::async_trait;
@@ -21,8 +21,15 @@ use crate::{
     split,
 };
 
-const PATHS: [&str; 6] =
-    [PATH_HELLO, PATH_TRANSACTIONS, PATH_SHARE, PATH_BATCH, PATH_CHECKPOINT, PATH_ACCEPTANCE];
+const PATHS: [&str; 7] = [
+    PATH_HELLO,
+    PATH_TRANSACTIONS,
+    PATH_SHARE,
+    PATH_BATCH,
+    PATH_CHECKPOINT,
+    PATH_ACCEPTANCE,
+    PATH_INCLUSION,
+];
 
 /// The key of both the client and the server.
 static KEY: LazyLock<NodeKey> = LazyLock::new(|| NodeKey::from_seed(&[1; 32]));
@@ -45,6 +52,10 @@ impl PeerHandler for Accepting {
     }
 
     async fn transactions(&self, _: NodeId, _: Vec<Bytes>) -> Result<(), PeerRefusal> {
+        Ok(())
+    }
+
+    async fn inclusion_list(&self, _: NodeId, _: InclusionList) -> Result<(), PeerRefusal> {
         Ok(())
     }
 
@@ -105,6 +116,8 @@ pub(crate) fn seeds_request() -> Vec<Vec<u8>> {
         header.to_canonical(),
         CheckpointRequest { checkpoint, header, da, skips, data, proofs }.to_canonical(),
         vec![1; 32],
+        InclusionList { version: header.end_height, transactions: TransactionList(transactions()) }
+            .to_canonical(),
     ];
     let seed =
         |(route, body): (u8, Vec<u8>)| join(&[&[route, u8::MAX][..], &[b'1'; 32]].concat(), &body);

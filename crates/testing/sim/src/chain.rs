@@ -220,6 +220,14 @@ impl Application for Chain {
         self.check(start, candidate, false).await.err().unwrap_or(Verdict::Valid)
     }
 
+    async fn objects(&self, _: &StartHeight, _: &Candidate) -> bool {
+        let objects = self.process.has_fault(|kind| matches!(kind, Kind::Objections));
+        if objects {
+            self.process.world.count("objection");
+        }
+        objects
+    }
+
     async fn adopt(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
         self.process.world.count("catch-up");
         self.check(start, candidate, true).await.err().unwrap_or(Verdict::Valid)

@@ -79,6 +79,8 @@ pub(crate) enum Kind {
     Flood,
     /// The Byzantine nodes propose blocks that claim to be from other rounds.
     FalseRounds,
+    /// The nodes object to every block of round 0, as they would with false inclusion lists.
+    Objections,
     /// The Byzantine nodes stop and never return, so that the quorum may need every honest vote.
     Silence,
     /// The node cannot reach its remote signer.
@@ -123,6 +125,7 @@ impl Fault {
             Kind::Loss(_) => "fault: loss",
             Kind::BlockLoss => "fault: loss of blocks",
             Kind::FalseRounds => "fault: false rounds",
+            Kind::Objections => "fault: objections",
             Kind::Silence => "fault: permanent silence",
             Kind::Partition { .. } => "fault: partition",
             Kind::Skew(_) => "fault: clock skew",
@@ -153,6 +156,7 @@ impl fmt::Display for Fault {
             Kind::Loss(percent) => write!(f, "{percent}% of the messages to {nodes} are lost"),
             Kind::BlockLoss => write!(f, "blocks do not reach {nodes}"),
             Kind::FalseRounds => write!(f, "{nodes} propose blocks of other rounds"),
+            Kind::Objections => write!(f, "{nodes} object to the blocks of round 0"),
             Kind::Silence => return write!(f, "{nodes} stop permanently"),
             Kind::Partition { is_silent: true } => write!(f, "silent partition of {nodes}"),
             Kind::Partition { .. } => write!(f, "partition of {nodes}"),

@@ -27,6 +27,10 @@ const FORK_CONTRACT_PERCENT: u64 = 20;
 const NOTICES: Range<u64> = 4..7;
 /// Separates the random stream of parameter changes from the stream of the other faults.
 const PARAMETER_STREAM: u64 = 0x7061_7261_6d73;
+/// The share of the scenarios without a restore in which validators object to valid blocks.
+const OBJECTION_PERCENT: u64 = 40;
+/// Separates the random stream of objections from the other streams.
+const OBJECTION_STREAM: u64 = 0x6f62_6a65_6374;
 /// The length of the partition that forks the chain, in milliseconds.
 const FORK_MS: u64 = 60_000;
 
@@ -101,7 +105,32 @@ impl Scenario {
             let (nodes, kind) = (scenario.nodes_of(key).collect(), Kind::Silence);
             faults.push(Fault { id: 0, at: random.within(STARTS), duration: 0, nodes, kind });
         }
-        scenario.with(faults).with_parameter_changes(&mut Random(seed ^ PARAMETER_STREAM))
+        let scenario = scenario.with(faults);
+        let scenario = scenario.with_parameter_changes(&mut Random(seed ^ PARAMETER_STREAM));
+        scenario.with_objections(&mut Random(seed ^ OBJECTION_STREAM))
+    }
+
+    /// May make some nodes object, and crash some of those between the writes of their votes. The
+    /// other faults keep their ids.
+    fn with_objections(mut self, random: &mut Random) -> Self {
+        if !random.percent(OBJECTION_PERCENT) {
+            return self;
+        }
+        let (at, duration) = (random.within(STARTS), random.within(DURATIONS));
+        let percent = random.pick(&[25, 50, 100]);
+        let objectors: Group = (0..self.keys.len()).filter(|_| random.percent(percent)).collect();
+        let mut faults = vec![(at, duration, objectors, Kind::Objections)];
+        for node in objectors.iter() {
+            let moment = Moment::DiskStep(random.within(0..8));
+            let crash = Kind::Crash { moment, is_power_loss: random.percent(50) };
+            let start = at + random.within(0..duration);
+            faults.extend(random.percent(50).then(|| (start, 500, Group::from_index(node), crash)));
+        }
+        for (at, duration, nodes, kind) in faults {
+            self.faults.push(Fault { id: self.faults.len(), at, duration, nodes, kind });
+        }
+        self.faults.sort_by_key(|fault| fault.at);
+        self
     }
 
     /// May add changes of the block time, each with faults that are timed to disturb it. The other

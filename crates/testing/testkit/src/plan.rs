@@ -37,6 +37,8 @@ pub struct Plan {
     /// `config.fees` of a new chain with a bridge. With it, the genesis gets the fund's code and a
     /// gas limit of 100,000,000.
     pub fees: Option<serde_json::Value>,
+    /// Whether the validators of a new chain with fees enforce their inclusion lists.
+    pub enforces_lists: bool,
     /// Further accounts in the genesis of a new chain, in the format of its `alloc`.
     pub accounts: Option<serde_json::Value>,
     /// Batches up to this size use calldata, and larger ones use blobs. `None` chooses by price.
@@ -78,6 +80,7 @@ impl Default for Plan {
             bridge: false,
             attesters: 1,
             fees: None,
+            enforces_lists: false,
             accounts: None,
             max_calldata_bytes: NodeSettings::local().max_calldata_bytes,
             block_time: Duration::from_millis(200),
@@ -130,6 +133,7 @@ impl Plan {
             gas_limit: if self.fees.is_some() { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees: self.fees.is_some().then_some(Fees::L1),
             fee_schedule: self.fees,
+            enforces_lists: self.enforces_lists,
             accounts: self.accounts,
             block_time: self.block_time,
             rotation: self.rotation,

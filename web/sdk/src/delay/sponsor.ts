@@ -1,11 +1,12 @@
 /** Reads and calls `AndeSponsor` on L1. */
 import type { Address, Client, Hash } from 'viem'
-import { getChainId } from 'viem/actions'
+import { getBlock, getChainId } from 'viem/actions'
 import type { AndeError } from '../errors.js'
+import { enqueueCall } from '../forced.js'
 import { sponsorAbi } from '../generated/abis.js'
 import type { ConsensusHeader } from '../light/certificate.js'
 import { L1Reader } from '../light/l1.js'
-import { contractAt } from '../utils/contract.js'
+import { contractAt, ethCall } from '../utils/contract.js'
 import { type AccountParameter, type SendingClient, withSender } from '../utils/sender.js'
 import { validAddress } from '../utils/validate.js'
 import { DelayProofError, type DelayProofFailure } from './errors.js'
@@ -28,6 +29,10 @@ const REJECTIONS: Record<string, [DelayProofFailure, string]> = {
   AlreadySponsored: ['repeated', 'The sponsor has already queued a transaction with this nonce.'],
   FeeNotCovered: ['not-covered', "The sponsor cannot pay the queue's fee now. Pay it yourself."],
 }
+
+/** The approximate L1 gas that a proof adds to a call, and that each of its signatures adds. */
+const PROOF_GAS = 229_000
+const SIGNATURE_GAS = 10_600
 
 export interface SponsorParameters {
   /** The address of `AndeSponsor` on L1. */
@@ -74,8 +79,9 @@ export async function contextReader(
 
 /**
  * Submits a proof to the sponsor, which queues its transaction for forced inclusion and pays the
- * queue's fee. The L1 account pays gas, and a surcharge if gas is very cheap. Returns the hash of the
- * L1 transaction. The call is simulated first, so a rejected proof costs nothing.
+ * queue's fee. The L1 account pays gas, and a surcharge if gas is very cheap. If the proof's gas would
+ * cost more than the fee, the account pays the fee instead. Returns the hash of the L1 transaction.
+ * The proof is simulated first, so a rejected one costs nothing.
  */
 export async function forceWithProof(
   l1Wallet: SendingClient,
@@ -84,9 +90,18 @@ export async function forceWithProof(
   const proof = checkedProof(parameters.proof)
   const sponsor = contractAt(l1Wallet, sponsorAbi, validAddress('sponsor', parameters.sponsor))
   const call = sponsor.encode('force', toContractProof(proof))
-  return withSender(l1Wallet, proof.l1ChainId, parameters, async (sender) =>
-    sender.send({ ...call, value: await sponsor.read('maxSurcharge') }),
-  ).catch((error: AndeError) => {
+  const gas = PROOF_GAS + SIGNATURE_GAS * (proof.votes.length + proof.acceptances.length)
+  return withSender(l1Wallet, proof.l1ChainId, parameters, async (sender) => {
+    const [value, consensus, { baseFeePerGas }] = await Promise.all([
+      sponsor.read('maxSurcharge'),
+      sponsor.read('consensus'),
+      getBlock(l1Wallet),
+    ])
+    const plain = await enqueueCall(l1Wallet, consensus, proof.transaction)
+    if (BigInt(gas) * (baseFeePerGas ?? 0n) <= plain.value) return sender.send({ ...call, value })
+    await ethCall(l1Wallet, { ...call, value, from: sender.address })
+    return sender.send(plain)
+  }).catch((error: AndeError) => {
     const rejection = REJECTIONS[error.contractError?.errorName ?? '']
     throw rejection ? new DelayProofError(...rejection) : error
   })

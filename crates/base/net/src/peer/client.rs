@@ -21,10 +21,10 @@ use crate::{
     http_client::{self, BodyError},
     peer::{
         CLOCK_WINDOW_MS, CheckpointRequest, EndpointPolicy, HEADER_PEER, HEADER_PROTOCOL, Hello,
-        MAX_ANSWER_BYTES, MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE, PATH_ACCEPTANCE,
-        PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PeerError,
-        PeerRefusal, RequestHead, Subject, TransactionList, Witness, answer_message, body_hash,
-        hello_digest,
+        InclusionList, MAX_ANSWER_BYTES, MAX_BODY_BYTES, MAX_TRANSACTIONS_PER_MESSAGE,
+        PATH_ACCEPTANCE, PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_INCLUSION, PATH_SHARE,
+        PATH_TRANSACTIONS, PeerError, PeerRefusal, RequestHead, Subject, TransactionList, Witness,
+        answer_message, body_hash, hello_digest,
         wire::{check_version_header, hex_header, signature_header},
         witness::Report,
     },
@@ -220,6 +220,18 @@ impl PeerClient {
             rest = later;
         }
         Ok(())
+    }
+
+    /// Sends this validator's inclusion list to a proposer.
+    ///
+    /// # Errors
+    /// Any [`PeerError`].
+    pub async fn send_inclusion_list(
+        &self,
+        peer: &PeerTarget,
+        list: &InclusionList,
+    ) -> Result<(), PeerError> {
+        self.post(peer, PATH_INCLUSION, list.to_canonical(), self.timeouts.request).await.map(drop)
     }
 
     /// Sends a block share for the peer's consensus engine to publish.

@@ -115,6 +115,37 @@ impl Canonical for TransactionList {
     }
 }
 
+/// The transactions that a validator requires of a proposer's next blocks.
+#[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
+pub struct InclusionList {
+    /// The height of the block after which the list last gained an entry. A higher one replaces it.
+    pub version: Height,
+    /// The signed transactions.
+    pub transactions: TransactionList,
+}
+
+impl InclusionList {
+    /// Maximum number of transactions.
+    pub const MAX_ENTRIES: usize = 64;
+    /// Maximum size of all transactions.
+    pub const MAX_ENTRY_BYTES: usize = 64 << 10;
+}
+
+impl Canonical for InclusionList {
+    const VERSION: u8 = 1;
+    const MAX_BYTES: usize = Self::MAX_ENTRY_BYTES + 1_024;
+
+    fn check_bounds(&self) -> Result<(), DecodeError> {
+        if self.transactions.0.len() > Self::MAX_ENTRIES {
+            let most = Self::MAX_ENTRIES;
+            return Err(DecodeError::Bounds(format!(
+                "an inclusion list has at most {most} entries"
+            )));
+        }
+        self.transactions.check_bounds()
+    }
+}
+
 /// Asks a validator to check a batch and to sign its checkpoint.
 #[derive(Clone, Debug, PartialEq, Eq, RlpEncodable, RlpDecodable)]
 pub struct CheckpointRequest {

@@ -1,7 +1,7 @@
 //! Authenticated node-to-node HTTP.
 //!
-//! Nodes exchange introductions ([`Hello`]), transactions, block shares, checkpoint signatures and
-//! acceptances under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the
+//! Nodes exchange introductions ([`Hello`]), transactions, inclusion lists, block shares, checkpoint
+//! signatures and acceptances under `/peer/v1/`, on the listener that also serves clients. [`PeerClient`] sends the
 //! requests. [`router`] authenticates them and calls the node's [`PeerHandler`].
 //!
 //! Every request and response names the [`PROTOCOL_VERSION`], and both sides reject any other.
@@ -44,14 +44,15 @@ pub use limits::PeerLimits;
 pub use member_claims::MemberClaims;
 pub use member_weights::MemberWeights;
 pub use messages::{
-    CheckpointRequest, Hello, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList, is_plain_name,
+    CheckpointRequest, Hello, InclusionList, MAX_TRANSACTIONS_PER_MESSAGE, TransactionList,
+    is_plain_name,
 };
 pub use server::{AllowedPeers, PeerAuth, PeerHandler, router};
 pub use version::{PROTOCOL_VERSION, VersionMismatch, check_version};
 pub use wire::{
     CLOCK_WINDOW_MS, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_PROTOCOL, HEADER_SIGNATURE,
     HEADER_TIME, MAX_ANSWER_BYTES, MAX_BODY_BYTES, Nonce, PATH_ACCEPTANCE, PATH_BATCH,
-    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, RequestHead, answer_message,
-    body_hash, hello_digest,
+    PATH_CHECKPOINT, PATH_HELLO, PATH_INCLUSION, PATH_SHARE, PATH_TRANSACTIONS, RequestHead,
+    answer_message, body_hash, hello_digest,
 };
 pub use witness::{Subject, Witness};

@@ -23,9 +23,10 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use crate::peer::{
     CLOCK_WINDOW_MS, CheckpointRequest, HEADER_CONTENT, HEADER_NONCE, HEADER_PEER, HEADER_PROTOCOL,
-    HEADER_SIGNATURE, HEADER_TIME, Hello, MAX_BODY_BYTES, PATH_ACCEPTANCE, PATH_BATCH,
-    PATH_CHECKPOINT, PATH_HELLO, PATH_SHARE, PATH_TRANSACTIONS, PROTOCOL_VERSION, PeerLimits,
-    PeerRefusal, RequestHead, Subject, TransactionList, Witness, answer_message,
+    HEADER_SIGNATURE, HEADER_TIME, Hello, InclusionList, MAX_BODY_BYTES, PATH_ACCEPTANCE,
+    PATH_BATCH, PATH_CHECKPOINT, PATH_HELLO, PATH_INCLUSION, PATH_SHARE, PATH_TRANSACTIONS,
+    PROTOCOL_VERSION, PeerLimits, PeerRefusal, RequestHead, Subject, TransactionList, Witness,
+    answer_message,
     body_budget::BodyBudget,
     body_hash, hello_digest,
     replay::{Fresh, ReplayCache},
@@ -56,6 +57,11 @@ pub trait PeerHandler: Send + Sync + 'static {
     /// Takes transactions that `from` already acknowledged to its clients.
     async fn transactions(&self, from: NodeId, transactions: Vec<Bytes>)
     -> Result<(), PeerRefusal>;
+
+    /// Keeps the inclusion list of `from` for this node's proposals.
+    async fn inclusion_list(&self, _from: NodeId, _list: InclusionList) -> Result<(), PeerRefusal> {
+        Err(invalid("this node builds no blocks"))
+    }
 
     /// Passes a block share to the consensus engine. Only a node whose [`Hello`] says so accepts
     /// shares.
@@ -121,6 +127,7 @@ pub fn router(auth: PeerAuth, handler: Arc<dyn PeerHandler>) -> Router {
     Router::new()
         .route(PATH_HELLO, get(hello))
         .route(PATH_TRANSACTIONS, post(transactions))
+        .route(PATH_INCLUSION, post(inclusion_list))
         .route(PATH_SHARE, post(share))
         .route(PATH_BATCH, post(batch))
         .route(PATH_CHECKPOINT, post(checkpoint))
@@ -210,6 +217,15 @@ async fn transactions(State(server): State<Arc<Server>>, request: Request) -> Re
         .serve(PATH_TRANSACTIONS, request, |handler, from, body| async move {
             let list = TransactionList::from_canonical(&body).map_err(invalid)?;
             handler.transactions(from, list.0).await.map(|()| Vec::new())
+        })
+        .await
+}
+
+async fn inclusion_list(State(server): State<Arc<Server>>, request: Request) -> Response<Body> {
+    server
+        .serve(PATH_INCLUSION, request, |handler, from, body| async move {
+            let list = InclusionList::from_canonical(&body).map_err(invalid)?;
+            handler.inclusion_list(from, list).await.map(|()| Vec::new())
         })
         .await
 }

@@ -25,6 +25,8 @@ pub const HEADER_SIGNATURE: &str = "x-ande-signature";
 pub const PATH_HELLO: &str = "/peer/v1/hello";
 /// Path that takes transactions.
 pub const PATH_TRANSACTIONS: &str = "/peer/v1/transactions";
+/// Path that takes a validator's inclusion list.
+pub const PATH_INCLUSION: &str = "/peer/v1/inclusion";
 /// Path that takes a share of a large block.
 pub const PATH_SHARE: &str = "/peer/v1/share";
 /// Path that compares the header of a batch with the node's own.

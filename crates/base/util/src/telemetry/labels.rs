@@ -132,6 +132,17 @@ impl Labels for ValidatorLabels {
     const NAMES: &'static [&'static str] = &["validator"];
 }
 
+/// A validator that has proposed a block since the process started.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct ProposerLabels {
+    /// The validator's id in the contract.
+    pub proposer: u32,
+}
+
+impl Labels for ProposerLabels {
+    const NAMES: &'static [&'static str] = &["proposer"];
+}
+
 /// A member of the bridge's current attester committee, which has at most 32.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct AttesterLabels {

@@ -32,7 +32,7 @@ pub use export::{METRICS_CONTENT_TYPE, metrics_markdown, openmetrics_to_text, sa
 pub use handles::{Counter, CounterFamily, FloatGauge, Gauge, GaugeFamily, Histogram, Labels};
 pub use labels::{
     AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, DaLabels, HeadLabels,
-    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, RejectionLabels,
+    MethodLabels, PeerLabels, PoolDropLabels, PoolRefusalLabels, ProposerLabels, RejectionLabels,
     SubscriptionEndLabels, TopicLabels, ValidatorLabels, ValidatorStatusLabels,
 };
 pub use logging::{LogConfig, LogFormat, init_tracing};

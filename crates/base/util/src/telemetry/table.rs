@@ -7,8 +7,8 @@ use prometheus_client::registry::Registry;
 use crate::telemetry::{
     AcceptanceLabels, AttesterLabels, BatchStateLabels, BuildLabels, Counter, CounterFamily,
     DaLabels, FloatGauge, Gauge, GaugeFamily, HeadLabels, Histogram, MethodLabels, PeerLabels,
-    PoolDropLabels, PoolRefusalLabels, RejectionLabels, SubscriptionEndLabels, TopicLabels,
-    ValidatorLabels, ValidatorStatusLabels, handles::Handle,
+    PoolDropLabels, PoolRefusalLabels, ProposerLabels, RejectionLabels, SubscriptionEndLabels,
+    TopicLabels, ValidatorLabels, ValidatorStatusLabels, handles::Handle,
 };
 
 /// Kind of a metric.
@@ -185,6 +185,14 @@ metrics! {
         "Transactions removed from the mempool without being included in a block";
     acceptances: CounterFamily<AcceptanceLabels> = "ande_acceptances_total", "requests",
         "Requests for this validator's signed receipt of a transaction in its mempool";
+    inclusion_listed: Gauge = "ande_inclusion_listed", "transactions",
+        "Transactions on this validator's inclusion list";
+    inclusion_objections: CounterFamily<ProposerLabels> = "ande_inclusion_objections_total", "blocks",
+        "Proposed blocks that omitted a due entry of this validator's inclusion list, by the id of \
+         their proposer. They count also while the parameter inclusionLists is 0";
+    inclusion_abandoned: Counter = "ande_inclusion_abandoned_total", "transactions",
+        "Entries that this validator took off its inclusion list because proposers with more than a \
+         third of the stake had omitted them";
 
     // Network.
     p2p_peers: Gauge = "ande_p2p_peers_count", "peers",

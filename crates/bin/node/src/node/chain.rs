@@ -143,6 +143,7 @@ fn sequencer_config(node: &Node, genesis: &Genesis) -> SequencerConfig {
         bridge: genesis.bridge(),
         // Some node of the cluster may have an external execution client.
         own_second: node.scheduled(|it| it.block_time >= MIN_CLIENT_BLOCK_TIME),
+        enforces_lists: node.scheduled(|it| it.enforces_lists),
         audits_forced: config.attester.is_some(),
         forced_settling: config.l1.propagation_time(),
         ..SequencerConfig::new(config.chain.l2_chain_id)

@@ -235,6 +235,9 @@ fn start_steady(
         services
             .spawn_steady("peer directory", directory.list(node.l1.clone(), greets, stop.clone()));
     } else {
+        let (client, view) = (node.peer_client.clone(), node.view.subscribe());
+        let delivery = chain.chain.clone().deliver_list(client, directory.targets(), view);
+        services.spawn_until_stop("inclusion list", delivery);
         services.spawn_steady("peer directory", directory.run(node.l1.clone(), stop.clone()));
     }
 }

@@ -1,5 +1,5 @@
-//! Handles the requests of other nodes: hellos, transactions, block shares, and checkpoints and
-//! acceptances to sign.
+//! Handles the requests of other nodes: hellos, transactions, inclusion lists, block shares, and
+//! checkpoints and acceptances to sign.
 
 use std::sync::Arc;
 
@@ -7,12 +7,14 @@ use alloy_primitives::{B256, Bytes};
 use ande_batcher::CheckpointService;
 use ande_consensus_api::{SeenVotes, SubmitError, TransactionIngress, View};
 use ande_l1::L1View;
-use ande_net::peer::{CheckpointRequest, Hello, PeerHandler, PeerRefusal, Subject, Witness};
+use ande_net::peer::{
+    CheckpointRequest, Hello, InclusionList, PeerHandler, PeerRefusal, Subject, Witness,
+};
 use ande_primitives::{
     BatchHeader, NodeId, Signature, SignedAcceptance, fees::report_hash, forks::ForkOutlook,
 };
 use ande_rpc::delay::Collector;
-use ande_sequencer::NextReports;
+use ande_sequencer::{Chain, NextReports};
 use ande_store::Store;
 use async_trait::async_trait;
 use tokio::sync::{mpsc, watch};
@@ -29,6 +31,7 @@ pub(super) struct PeerService {
     pub(super) forks: watch::Receiver<ForkOutlook>,
     pub(super) reports: watch::Receiver<NextReports>,
     pub(super) ingress: Arc<dyn TransactionIngress>,
+    pub(super) chain: Arc<Chain>,
     /// The queue to the consensus engine.
     pub(super) shares: mpsc::Sender<(NodeId, bytes::Bytes)>,
     /// None where there are no batches.
@@ -79,6 +82,10 @@ impl PeerHandler for PeerService {
             }
         }
         Ok(())
+    }
+
+    async fn inclusion_list(&self, from: NodeId, list: InclusionList) -> Result<(), PeerRefusal> {
+        self.chain.receive_list(from, list).await
     }
 
     async fn share(&self, from: NodeId, share: bytes::Bytes) -> Result<(), PeerRefusal> {

@@ -10,7 +10,7 @@ use std::{
 };
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::Transactions;
 use async_trait::async_trait;
 use lru::LruCache;
@@ -122,6 +122,10 @@ impl Executor for ExecutionClientExecutor {
 
     fn terms(&self, timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
         self.inner.embedded.terms(timestamp_ms)
+    }
+
+    fn effects(&self, block: B256, accounts: &[Address]) -> Option<crate::Effects> {
+        self.inner.embedded.effects(block, accounts)
     }
 
     /// Fails as well when the client does not take the block: it would not be voted for here.

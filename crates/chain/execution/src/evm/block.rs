@@ -54,6 +54,16 @@ pub(crate) enum Step {
     Stop,
 }
 
+/// The transactions of a block so far, in sums.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Progress {
+    pub(crate) gas: u64,
+    /// The size of the RLP-encoded transactions.
+    pub(crate) bytes: usize,
+    /// The [`log_bytes`].
+    pub(crate) logged: usize,
+}
+
 /// Why a block did not run.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RunError {
@@ -121,14 +131,14 @@ pub(crate) fn next_header(
 /// others.
 ///
 /// Once one of the others is in the block, `step` decides on each further one, given the
-/// [`log_bytes`] so far. In somebody else's block `step` also decides on the earlier ones, with
-/// 0 bytes, and anything but [`Step::Run`] ends in [`RunError::Stopped`].
+/// progress so far. In somebody else's block `step` also decides on the earlier ones, with
+/// no progress, and anything but [`Step::Run`] ends in [`RunError::Stopped`].
 pub(crate) fn run(
     Environment { database, spec, header, fees }: Environment<'_>,
     candidates: &[&RecoveredTx],
     forced: usize,
     unfit: Unfit,
-    step: &mut dyn FnMut(&RecoveredTx, usize) -> Step,
+    step: &mut dyn FnMut(&RecoveredTx, Progress) -> Step,
 ) -> Result<Outcome, RunError> {
     let fault = |error: BlockExecutionError| RunError::Fault(error.to_string());
     let mut state =
@@ -139,33 +149,36 @@ pub(crate) fn run(
     let mut included = Vec::with_capacity(candidates.len());
     let mut gas = Vec::with_capacity(candidates.len());
     let (closing_gas, closing_bytes) = fees.map_or((0, 0), |it| (it.space().gas, it.space().bytes));
-    let mut gas_left = header.gas_limit.saturating_sub(closing_gas);
-    let mut bytes_left = MAX_PAYLOAD_BYTES - closing_bytes;
+    let (max_gas, max_bytes) =
+        (header.gas_limit.saturating_sub(closing_gas), MAX_PAYLOAD_BYTES - closing_bytes);
     let max_included = MAX_BLOCK_TRANSACTIONS - usize::from(fees.is_some());
     let mut outcomes = Vec::with_capacity(forced);
-    let mut logged = 0;
+    let mut progress = Progress::default();
     // Who had one left out has no further one in the block: without the last ones of a sender, the order still holds.
     let mut passed = AddressSet::default();
     for (index, candidate) in candidates.iter().enumerate() {
         let has_other = included.last() >= Some(&forced);
         match unfit {
-            Unfit::LeaveOut if has_other => match step(candidate, logged) {
+            Unfit::LeaveOut if has_other => match step(candidate, progress) {
                 Step::Run => {}
                 Step::Skip => _ = passed.insert(candidate.tx.signer()),
                 Step::Stop => break,
             },
             Unfit::LeaveOut => {}
             Unfit::Refuse => {
-                if step(candidate, if has_other { logged } else { 0 }) != Step::Run {
+                if step(candidate, if has_other { progress } else { Progress::default() })
+                    != Step::Run
+                {
                     return Err(RunError::Stopped);
                 }
             }
         }
         if unfit == Unfit::LeaveOut && index >= forced {
+            let gas_left = max_gas.saturating_sub(progress.gas);
             if included.len() == max_included || gas_left < TRANSFER_GAS {
                 break;
             }
-            if candidate.raw.length() > bytes_left
+            if progress.bytes + candidate.raw.length() > max_bytes
                 || candidate.tx.gas_limit() > gas_left
                 || fees.is_some_and(|fees| tip_of(candidate, header) < fees.pricing.floor)
                 || passed.contains(&candidate.tx.signer())
@@ -177,10 +190,10 @@ pub(crate) fn run(
         match executor.execute_transaction(&candidate.tx) {
             Ok(used) => {
                 included.push(index);
-                logged += executor.receipts().last().map_or(0, log_bytes);
+                progress.logged += executor.receipts().last().map_or(0, log_bytes);
                 gas.push(used.tx_gas_used());
-                gas_left = gas_left.saturating_sub(used.tx_gas_used());
-                bytes_left = bytes_left.saturating_sub(candidate.raw.length());
+                progress.gas += used.tx_gas_used();
+                progress.bytes += candidate.raw.length();
                 if index < forced {
                     outcomes.push(ForcedOutcome::Included);
                 }

@@ -4,8 +4,13 @@ use std::time::Instant;
 
 use alloy_consensus::Transaction as _;
 use alloy_eips::eip7825::MAX_TX_GAS_LIMIT_OSAKA;
+use alloy_rlp::Encodable as _;
 
-use super::{block::Step, processor::MAX_LOG_BYTES, senders::RecoveredTx};
+use super::{
+    block::{Progress, Step},
+    processor::MAX_LOG_BYTES,
+    senders::RecoveredTx,
+};
 use crate::TimeLimit;
 
 /// The bytes of logs that only reserved transactions may use. No transaction can follow
@@ -26,9 +31,22 @@ impl<'a> BuildTimer<'a> {
         Self { limit, begun: Instant::now(), reserve_begun: None }
     }
 
-    /// Returns the decision for the next transaction, after `logged` bytes of logs.
-    pub(super) fn step(&mut self, next: &RecoveredTx, logged: usize) -> Step {
-        let TimeLimit { time, reserve, reserved } = self.limit;
+    /// Returns the decision for the next transaction.
+    pub(super) fn step(&mut self, next: &RecoveredTx, so_far: Progress) -> Step {
+        let Some(listed) = &self.limit.listed else { return self.in_time(next, so_far.logged) };
+        // The gas of the quota is too little to reach the limit on logs.
+        let is_below_quota = so_far.gas < listed.gas && so_far.bytes < listed.bytes;
+        match self.in_time(next, so_far.logged) {
+            _ if is_below_quota && listed.hashes.contains(&next.hash) => Step::Run,
+            Step::Stop if is_below_quota => Step::Skip,
+            Step::Run if so_far.bytes + next.raw.length() > listed.max_bytes => Step::Skip,
+            step => step,
+        }
+    }
+
+    /// Decides by the time and by the `logged` bytes of logs.
+    fn in_time(&mut self, next: &RecoveredTx, logged: usize) -> Step {
+        let TimeLimit { time, reserve, reserved, .. } = self.limit;
         let is_reserved = reserved.contains(&next.hash);
         // An operator who admits larger transactions trusts their senders. With its whole gas limit,
         // such a transaction would begin the reserve in every block, and never run.

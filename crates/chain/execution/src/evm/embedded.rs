@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_consensus::Header;
 use alloy_eips::eip7685::EMPTY_REQUESTS_HASH;
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use ande_primitives::Transactions;
 use ande_util::parallel::with_parallel_time;
 use async_trait::async_trait;
@@ -16,8 +16,8 @@ use super::{
     processor::BlockProcessor,
 };
 use crate::{
-    Attributes, BlockTerms, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput, Payload,
-    PayloadStatus, Recovery, TimeLimit, header::tip_header, state::BlockMeta,
+    Attributes, BlockTerms, Effects, ExecHead, ExecutionError, Executor, FeeReport, ForcedInput,
+    Payload, PayloadStatus, Recovery, TimeLimit, header::tip_header, state::BlockMeta,
 };
 
 /// Runs blocks with revm on the state of this node.
@@ -107,6 +107,10 @@ impl Executor for EmbeddedExecutor {
     fn terms(&self, timestamp_ms: u64) -> Result<Option<BlockTerms>, ExecutionError> {
         let terms = self.reader().terms(timestamp_ms / 1_000);
         terms.map(Some).map_err(|error| ExecutionError::State(error.to_string()))
+    }
+
+    fn effects(&self, block: B256, accounts: &[Address]) -> Option<Effects> {
+        self.processor.pending_blocks.effects(&block, accounts)
     }
 
     async fn propose_within(

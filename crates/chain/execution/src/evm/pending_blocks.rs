@@ -7,7 +7,7 @@ use std::{
 };
 
 use alloy_consensus::Header;
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{Address, B256, Bytes};
 use lru::LruCache;
 use parking_lot::Mutex;
 
@@ -17,7 +17,7 @@ use super::{
     record::Record,
 };
 use crate::{
-    ExecutionError,
+    Effects, ExecutionError,
     header::requests_hash,
     state::{BlockMeta, Prepared},
 };
@@ -57,6 +57,14 @@ impl PendingBlocks {
 
     pub(super) fn has(&self, hash: &B256) -> bool {
         self.pending.lock().get(hash).is_some()
+    }
+
+    /// See [`Executor::effects`](crate::Executor::effects).
+    pub(super) fn effects(&self, hash: &B256, accounts: &[Address]) -> Option<Effects> {
+        let pending = self.pending.lock();
+        let PendingBlock { record, prepared, .. } = pending.peek(hash)?;
+        let gas = record.receipts.receipts.iter().map(|it| it.gas_used).collect();
+        Some(Effects { gas, changed_nonces: prepared.changed_nonces(accounts) })
     }
 
     /// Stores the result of a block. Returns `false` if the head has moved on to another block.

@@ -9,7 +9,7 @@ use ande_util::failpoint::{corrupts, failpoint_blocking};
 
 use super::{
     ReadError, SenderSource,
-    block::{Outcome, RunError, Step, Unfit, run},
+    block::{Outcome, Progress, RunError, Step, Unfit, run},
     bridge_deposits::COURIER,
     build_timer::BuildTimer,
     chain::{Chain, fault},
@@ -83,7 +83,7 @@ impl BlockProcessor {
                 scope.spawn(|_| _ = offered.root());
             }
             let mut timer = BuildTimer::start(limit);
-            let mut step = |transaction: &RecoveredTx, logged| timer.step(transaction, logged);
+            let mut step = |transaction: &RecoveredTx, progress| timer.step(transaction, progress);
             run(block.environment(), &fit, first, Unfit::LeaveOut, &mut step)
         });
         let outcome = outcome.map_err(|error| ExecutionError::State(error.to_string()))?;
@@ -255,8 +255,9 @@ impl BlockProcessor {
         let is_certified = forced.is_none();
         let goes_on = |logged| (is_certified || logged < MAX_LOG_BYTES) && !has_moved();
         let run = || {
-            let mut step =
-                |_: &RecoveredTx, logged| if goes_on(logged) { Step::Run } else { Step::Stop };
+            let mut step = |_: &RecoveredTx, so_far: Progress| {
+                if goes_on(so_far.logged) { Step::Run } else { Step::Stop }
+            };
             run(block.environment(), &all, first, Unfit::Refuse, &mut step)
         };
         let mut outcome = match run() {

@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use alloy_primitives::{B256, Bytes};
+use alloy_primitives::{
+    Address, B256, Bytes, keccak256,
+    map::{AddressSet, B256Map},
+};
 use ande_util::parallel::Pieces;
 
-use super::{BlockMeta, delta::AccountDelta, eviction::NODE_BYTES, world::World};
+use super::{Account, BlockMeta, delta::AccountDelta, eviction::NODE_BYTES, world::World};
 
 /// Approximate memory of a changed key: its delta, and the copied nodes on its path that no other
 /// key of a large block shares.
@@ -35,6 +38,14 @@ impl Prepared {
     #[must_use]
     pub const fn base(&self) -> BlockMeta {
         self.base
+    }
+
+    /// Returns those of the `accounts` whose nonce the block changes.
+    pub(crate) fn changed_nonces(&self, accounts: &[Address]) -> AddressSet {
+        let keys: B256Map<Address> = accounts.iter().map(|it| (keccak256(it), *it)).collect();
+        let nonce = |account: Option<Account>| account.map_or(0, |it| it.nonce);
+        let changed = self.deltas.iter().filter(|delta| nonce(delta.before) != nonce(delta.after));
+        changed.filter_map(|delta| keys.get(&delta.key).copied()).collect()
     }
 
     /// Returns the memory that the state holds in addition to its base.

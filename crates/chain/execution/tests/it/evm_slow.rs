@@ -49,7 +49,7 @@ async fn only_reserved_transactions_start_after_the_time_and_only_during_the_res
     let all: Vec<Bytes> = (0..3).map(|who| wallet(who).raw(create.clone())).collect();
     for (reserve, expected) in [(Duration::MAX, &[0, 2][..]), (Duration::ZERO, &[0])] {
         let reserved = [keccak256(&all[2])].into_iter().collect();
-        let limit = TimeLimit { time: Duration::ZERO, reserve, reserved };
+        let limit = TimeLimit { time: Duration::ZERO, reserve, reserved, listed: None };
         let (attributes, all) = (proposer.attributes().await, Transactions::from(all.clone()));
         let building =
             proposer.executor.propose_within(limit, attributes, Vec::new(), all.clone(), None);
@@ -75,7 +75,8 @@ async fn logs_do_not_crowd_out_reserved_transactions() {
         (0..4).map(|it| wallet(0).raw(logger(it))).chain([transfer.clone()]).collect();
     for is_reserved in [false, true] {
         let reserved = is_reserved.then(|| keccak256(&transfer)).into_iter().collect();
-        let limit = TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved };
+        let limit =
+            TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved, listed: None };
         let (attributes, all) = (proposer.attributes().await, Transactions::from(all.clone()));
         let building = proposer.executor.propose_within(limit, attributes, Vec::new(), all, None);
         let built = building.await.unwrap();
@@ -90,7 +91,7 @@ async fn a_high_gas_limit_alone_does_not_begin_the_reserve() {
     let sign = |(who, gas_limit)| wallet(who).raw(TxEip1559 { gas_limit, ..tx(0) });
     let all = [(0, 100_000), (1, 1 << 26), (2, 100_000)].map(sign).to_vec();
     let reserved = [keccak256(&all[2])].into_iter().collect();
-    let limit = TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved };
+    let limit = TimeLimit { time: Duration::MAX, reserve: Duration::MAX, reserved, listed: None };
     let attributes = proposer.attributes().await;
     let building =
         proposer.executor.propose_within(limit, attributes, Vec::new(), all.clone().into(), None);

@@ -76,6 +76,7 @@ async fn around_peer_request(
     let route = match request.uri().path() {
         ande_net::peer::PATH_HELLO => "hello",
         ande_net::peer::PATH_TRANSACTIONS => "transactions",
+        ande_net::peer::PATH_INCLUSION => "inclusion",
         ande_net::peer::PATH_SHARE => "share",
         ande_net::peer::PATH_BATCH => "batch",
         ande_net::peer::PATH_CHECKPOINT => "checkpoint",

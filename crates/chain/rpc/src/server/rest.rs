@@ -35,12 +35,15 @@ async fn find_tx(context: &Context, hash: &str) -> Result<Option<Value>, RpcErro
     let store = &context.services.store;
     let describe = |raw: &[u8]| -> Result<Value, RpcError> {
         let tx = eth_transaction(raw, None, None)?;
+        let inclusion = context.services.inclusion.borrow();
         Ok(json!({
             "tx_hash": hash,
             "chain_id": tx.chain_id(),
             "from": tx.inner.signer(),
             "nonce": tx.nonce(),
             "payload_size": raw.len(),
+            "listed": context.services.info.signer.map(|_| inclusion.listed.contains(&hash)),
+            "left_out_by": Some(inclusion.omitted_by(hash)).filter(|ids| !ids.is_empty()),
         }))
     };
     let located = match find(context, hash).await? {

@@ -314,7 +314,8 @@ fn members(context: &Context, set: &EpochSet, view: &View, audience: Audience) -
         && !matches!(view.phase, EnginePhase::Following | EnginePhase::CutOff);
     let latest = context.heads().latest;
     let l1 = context.services.l1.borrow();
-    let hellos = context.services.peers.borrow();
+    let (hellos, inclusion) =
+        (context.services.peers.borrow(), context.services.inclusion.borrow());
     set.committee
         .members()
         .iter()
@@ -337,6 +338,8 @@ fn members(context: &Context, set: &EpochSet, view: &View, audience: Audience) -
             if connects {
                 let is_peer = validator.is_some_and(|it| view.peers.contains(&it.node_id));
                 entry["connected"] = (is_self || is_peer).into();
+                let objections = inclusion.objections.get(&member.id).map_or(0, |count| *count);
+                entry["objections"] = (!is_self).then_some(objections).into();
             }
             entry
         })

@@ -466,6 +466,7 @@ impl Node {
             acceptances: crate::acceptances::collector(),
             access: ande_rpc::OpsAccess::new(Some(ADMIN_TOKEN), false),
             forks: forks.subscribe(),
+            inclusion: watch::Sender::default().subscribe(),
             finances: finances.subscribe(),
             bridge: bridge.subscribe(),
             info: NodeInfo {

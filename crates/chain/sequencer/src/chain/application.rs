@@ -98,6 +98,10 @@ impl Application for Chain {
         }
     }
 
+    async fn objects(&self, start: &StartHeight, candidate: &Candidate) -> bool {
+        self.objects_to(start, &candidate.block).await
+    }
+
     async fn adopt(&self, start: &StartHeight, candidate: &Candidate) -> Verdict {
         match self.validate_block(start, candidate, Stage::Certified).await {
             Ok(()) => Verdict::Valid,

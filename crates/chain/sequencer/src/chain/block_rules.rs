@@ -13,6 +13,8 @@ pub(super) struct BlockRules {
     pub(super) room: BlockRoom,
     /// Whether a block with transactions ends with a closing call.
     pub(super) has_fees: bool,
+    /// The lowest effective tip of a mempool transaction.
+    pub(super) floor: u128,
 }
 
 impl BlockRules {
@@ -32,12 +34,12 @@ impl Chain {
             forks.refusal(timestamp).map_or_else(|| Ok(forks.schedule.at(timestamp)), Err)?
         };
         let terms = self.parts.executor.terms(timestamp_ms).map_err(|error| with_causes(&error))?;
-        let (mut room, has_fees) =
-            (self.parts.pool.room_at(timestamp_ms), terms.is_some_and(|it| it.floor.is_some()));
+        let floor = terms.and_then(|terms| terms.floor);
+        let (mut room, has_fees) = (self.parts.pool.room_at(timestamp_ms), floor.is_some());
         room.gas = terms.map_or(room.gas, |terms| terms.gas);
         if has_fees {
             room.bytes = room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
         }
-        Ok(BlockRules { fork, room, has_fees })
+        Ok(BlockRules { fork, room, has_fees, floor: floor.unwrap_or(0) })
     }
 }

@@ -15,7 +15,7 @@ use super::{
     Chain, Ordering,
     client_block::Material,
     fatal,
-    forced_entries::{ForcedPlan, count_included},
+    forced_entries::count_included,
     frame::Frame,
     ordering::{reorder, validate_order},
     pace::{LITTLE_GAS, Pace},
@@ -39,6 +39,7 @@ impl Chain {
     ) -> Result<Block, AppError> {
         let store = &self.parts.store;
         let height = turn.start.height;
+        self.note_block(height);
         if let Some(built) = store
             .built_candidate(height, turn.round)
             .await
@@ -94,8 +95,13 @@ impl Chain {
         let rules = self.rules_at(timestamp_ms).map_err(AppError::Unavailable)?;
         let chosen = config.fee_recipient.borrow().filter(|_| rules.fork >= Fork::Prague);
         let attributes = tip.attributes(timestamp_ms, chosen.unwrap_or(self.parts.signer));
-        let mut frame = Frame { attributes, rules, forced: ForcedPlan::default(), report: None };
+        let (forced, owed) = Default::default();
+        let mut frame = Frame { attributes, rules, forced, report: None, owed };
         let of_forced_only = self.begin_block(turn, &tip, &mut frame, pace).await?;
+        if turn.round == Round(0) {
+            frame.owed = self.owed(&frame);
+        }
+        let of_forced_only = of_forced_only.filter(|_| frame.owed.is_empty());
         let position = frame.forced.position.unwrap_or(tip.forced);
         if of_forced_only.is_none() && frame.fits_report() {
             frame.report = self.take_report(turn);
@@ -235,9 +241,9 @@ impl Chain {
         let (ordered_at, mut passed) = (self.parts.pool.base_fee(), B256Set::default());
         let waiting = self.parts.pool.status().pending;
         let (mut ordered, mut reserved) = self.next_transactions(frame, ordered_at, pace, &passed);
-        // What begins with forced transactions no client knows how to build.
+        // No client knows of forced transactions, reports or inclusion lists.
         let material = match frame.forced.inputs.as_slice() {
-            [] if frame.report.is_none() => {
+            [] if frame.report.is_none() && frame.owed.is_empty() => {
                 self.ask_client(&frame.attributes, ordered.clone(), self.room(pace)).await
             }
             _ => Material::Transactions(ordered.clone()),
@@ -302,7 +308,8 @@ impl Chain {
             let included: B256Set = payload.transactions.hashes().iter().copied().collect();
             passed.extend(ordered.hashes().iter().filter(|hash| !included.contains(*hash)));
             (ordered, reserved) = self.next_transactions(frame, ordered_at, pace, &passed);
-            if ordered.hashes().iter().all(|hash| included.contains(hash)) {
+            if ordered.hashes().iter().all(|hash| included.contains(hash) || passed.contains(hash))
+            {
                 return Ok(payload);
             }
             chosen = ordered.clone();
@@ -321,11 +328,13 @@ impl Chain {
     ) -> Result<(Payload, usize), AppError> {
         let pool = &self.parts.pool;
         for _ in 0..MAX_PROPOSALS {
-            let (payload, first) =
-                self.propose(frame, chosen.clone(), pace.limit(&reserved.hashes)).await?;
+            let listed = frame.listed(pool.room_within(self.room(pace)));
+            let limit = pace.limit(&reserved.hashes, listed);
+            let (payload, first) = self.propose(frame, chosen.clone(), limit).await?;
             let header = payload.decode_header().map_err(unavailable)?;
             let built = frame.rules.of_mempool(&payload.transactions, first);
-            if built.len() < chosen.len() {
+            // Listed transactions take time and space from others, which are not at fault then.
+            if built.len() < chosen.len() && frame.owed.is_empty() {
                 let hashes = frame.rules.of_mempool(payload.transactions.hashes(), first);
                 let gas_left = frame.gas().saturating_sub(header.gas_used);
                 pool.left_out(&reserved.refused(chosen.hashes(), hashes), gas_left);

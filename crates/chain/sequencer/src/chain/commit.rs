@@ -43,6 +43,7 @@ impl Chain {
             ))
         })?;
         failpoint("commit-after-execute").await;
+        let effects = self.effects_for_list(&commit.block);
         self.parts.store.commit(commit).await.map_err(fatal("committing a block"))?;
         failpoint("commit-after-store").await;
         self.parts
@@ -67,6 +68,9 @@ impl Chain {
         let sets_code = commit.block.transactions.iter().any(|raw| is_set_code(raw));
         pool.committed(&transactions, sets_code);
         failpoint("commit-after-pool").await;
+        if let Some(effects) = effects {
+            self.update_list(&commit.block, &effects).await;
+        }
         self.sole_budget.lock().note_commit(Instant::now());
         self.observe(&tip, commit, &payload);
         Ok(())

@@ -1,10 +1,10 @@
 //! The block space that a block's forced transactions and closing call leave to the mempool.
 
-use ande_execution::{Attributes, FeeReport};
+use ande_execution::{Attributes, FeeReport, Listed};
 use ande_primitives::fees::ClosingSpace;
 use ande_txpool::{BlockRoom, PooledTransaction};
 
-use super::{block_rules::BlockRules, forced_entries::ForcedPlan};
+use super::{block_rules::BlockRules, forced_entries::ForcedPlan, inclusion_lists::Owed};
 
 /// The parts of a block that are decided before the mempool's transactions.
 pub(super) struct Frame {
@@ -12,6 +12,7 @@ pub(super) struct Frame {
     pub(super) rules: BlockRules,
     pub(super) forced: ForcedPlan,
     pub(super) report: Option<FeeReport>,
+    pub(super) owed: Owed,
 }
 
 impl Frame {
@@ -42,6 +43,11 @@ impl Frame {
         let (bytes, gas) =
             (room.bytes.saturating_sub(self.bytes()), self.gas().saturating_sub(self.forced.gas));
         BlockRoom { bytes, gas, ..room }
+    }
+
+    /// Returns the executor's orders for listed transactions in a block with this space.
+    pub(super) fn listed(&self, room: BlockRoom) -> Option<Listed> {
+        self.owed.listed(room.bytes.saturating_sub(self.closing().bytes))
     }
 
     /// Returns a check of whether each further transaction keeps the block within EIP-1559's target.

@@ -3,7 +3,7 @@
 //!
 //! A block is built ([`build`]) or validated ([`validate`]) on the tip, and committed with its
 //! certificate ([`commit`]). Blocks that the executor has missed are replayed ([`startup`],
-//! [`replay`]).
+//! [`replay`]). [`inclusion_lists`] keep a proposer from leaving transactions out.
 
 mod application;
 mod block_rules;
@@ -14,6 +14,7 @@ mod commit;
 mod fee_reports;
 mod forced_entries;
 mod frame;
+mod inclusion_lists;
 mod omissions;
 mod ordering;
 mod pace;
@@ -42,6 +43,7 @@ use async_trait::async_trait;
 pub use candidate_rules::{ClockTolerance, check_candidate, check_time};
 pub use fee_reports::NextReports;
 use forced_entries::InclusionGrace;
+use inclusion_lists::InclusionLists;
 pub use ordering::Ordering;
 use pace::TimelyBytes;
 use parking_lot::Mutex;
@@ -118,6 +120,7 @@ pub struct Chain {
     sole_budget: Mutex<SoleBudget>,
     omissions: Mutex<omissions::Omissions>,
     inclusion_grace: InclusionGrace,
+    lists: InclusionLists,
     proposed_report: Mutex<fee_reports::ProposedReport>,
     forced_fault: watch::Sender<Option<String>>,
 }
@@ -148,6 +151,7 @@ impl Chain {
             reserve_gas: Mutex::default(),
             omissions: Mutex::default(),
             inclusion_grace: InclusionGrace::default(),
+            lists: InclusionLists::default(),
             proposed_report: Mutex::default(),
             forced_fault: watch::Sender::default(),
         })

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use alloy_primitives::{B256, map::B256Set};
 use ande_consensus_api::Turn;
-use ande_execution::TimeLimit;
+use ande_execution::{Listed, TimeLimit};
 use ande_primitives::{Height, MAX_TRANSACTION_BYTES, Round};
 use ande_txpool::PooledTransaction;
 use tracing::info;
@@ -160,8 +160,8 @@ impl Pace {
     }
 
     /// Returns the executor's limit from now on.
-    pub(super) fn limit(self, reserved: &B256Set) -> TimeLimit {
-        TimeLimit { time: self.time(), reserve: self.reserve(), reserved: reserved.clone() }
+    pub(super) fn limit(self, reserved: &B256Set, listed: Option<Listed>) -> TimeLimit {
+        TimeLimit { time: self.time(), reserve: self.reserve(), reserved: reserved.clone(), listed }
     }
 
     fn reserve(self) -> Duration {
@@ -271,7 +271,7 @@ mod tests {
     fn the_reserve_takes_its_time_from_the_share_of_the_timeout() {
         let millis = |block_ms, until_deadline_ms| {
             let pace = pace(until_deadline_ms).without_forced(Duration::from_millis(block_ms));
-            let limit = pace.with_reserve(Some(LITTLE_GAS)).limit(&B256Set::default());
+            let limit = pace.with_reserve(Some(LITTLE_GAS)).limit(&B256Set::default(), None);
             [limit.time, limit.reserve].map(|time| time.as_millis())
         };
         assert_eq!([millis(2_000, 3_200), millis(200, 2_400)], [[600, 200], [200, 150]]);

@@ -42,8 +42,8 @@ impl Reserved {
 }
 
 impl Chain {
-    /// Returns the mempool transactions for a block, in the chain's order at this base fee. The
-    /// sender of a `passed` transaction gets only the transactions before that one.
+    /// Returns the mempool transactions and the listed ones for a block, in the chain's order at this
+    /// base fee. The sender of a `passed` transaction gets only the mempool transactions before that one.
     pub(super) fn next_transactions(
         &self,
         frame: &Frame,
@@ -57,10 +57,10 @@ impl Chain {
             let is_free = base_fee == 0 && self.parts.config.ordering == Ordering::TipDescending;
             let mut stays_free = frame.target_meter();
             let wanted = |it: &PooledTransaction| {
-                if it.sender()[0] == 0xce && corrupts("censor-senders") {
-                    return false;
-                }
-                !passed.contains(&it.hash()) && (!is_free || stays_free(it)) && has_gas(it)
+                !is_censored(it)
+                    && !passed.contains(&it.hash())
+                    && (!is_free || stays_free(it))
+                    && has_gas(it)
             };
             match pace.reserve_gas {
                 Some(gas) => {
@@ -73,6 +73,7 @@ impl Chain {
         if let Some(room) = self.room_to_fill_batch(frame.bytes() + encoded_bytes(&chosen)) {
             (chosen, reserved) = select(room);
         }
+        frame.owed.add_to(&mut chosen);
         let transactions = match self.parts.config.ordering {
             Ordering::Arrival => pool.offer(chosen.iter()),
             Ordering::TipDescending => {
@@ -133,6 +134,11 @@ impl Chain {
         }
         (chosen, Reserved { hashes, gas: gas - left, large_turn })
     }
+}
+
+/// Whether the fault `censor-senders` makes this proposer leave a transaction out.
+pub(super) fn is_censored(transaction: &PooledTransaction) -> bool {
+    transaction.sender()[0] == 0xce && corrupts("censor-senders")
 }
 
 /// Returns the room that `transactions` leave, except for gas, which the executor meters.

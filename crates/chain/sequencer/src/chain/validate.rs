@@ -31,6 +31,7 @@ impl Chain {
         if tip.parent != start.parent {
             return Err(Verdict::Unknown(format!("the tip moved to {}", tip.parent.height)));
         }
+        self.note_block(start.height);
         let config = &self.parts.config;
         check_candidate(config.l2_chain_id, start, tip.forced, candidate)?;
         // Consensus passes on a block with a `valid_round` only after a polka. Honest validators have

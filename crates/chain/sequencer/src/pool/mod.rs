@@ -30,7 +30,7 @@ use alloy_rlp::Encodable as _;
 use ande_consensus_api::{PoolStatus, PooledEntry};
 use ande_primitives::Transactions;
 use ande_store::Store;
-use ande_txpool::{BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
+use ande_txpool::{Account, BlockRoom, InsertKind, Pool, PooledTransaction, TransactionSummary};
 use ande_util::{
     clock::Scheduled,
     telemetry::{Metrics, PoolDropLabels},
@@ -348,6 +348,27 @@ impl TransactionPool {
                 && pool.pays_enough()(transaction)
                 && transaction.gas_limit() <= pool.next_block().gas
         })
+    }
+
+    /// Reads an account at the head of the chain.
+    pub(crate) fn account(&self, address: Address) -> Option<Account> {
+        self.held.lock().pool.account(address)
+    }
+
+    /// Returns the pending transaction of a sender that has the lowest nonce.
+    pub(crate) fn next_of(&self, sender: Address) -> Option<Arc<PooledTransaction>> {
+        self.held.lock().pool.of_sender(sender).next().map(|(transaction, _)| transaction.clone())
+    }
+
+    /// See [`Pool::oldest_next`]. The transactions have been pending for at least `age`.
+    pub(crate) fn oldest_next(
+        &self,
+        age: Duration,
+        count: usize,
+        wanted: impl Fn(&PooledTransaction, Account) -> bool,
+    ) -> Vec<Arc<PooledTransaction>> {
+        let arrived_by = self.started.elapsed().saturating_sub(age);
+        self.held.lock().pool.oldest_next(arrived_by, count, wanted)
     }
 
     /// Size of the pool.

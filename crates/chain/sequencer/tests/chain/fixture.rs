@@ -199,7 +199,7 @@ fn gate() -> String {
 pub struct Node {
     pub store: Store,
     pub pool: Arc<TransactionPool>,
-    pub chain: Chain,
+    pub chain: Arc<Chain>,
     pub executor: Arc<dyn Executor>,
     pub senders: Arc<SenderCache>,
     pub l1: watch::Sender<L1View>,
@@ -299,12 +299,16 @@ impl Node {
 
     /// Like [`bridged`](Self::bridged), and validates the forced transactions of certified blocks.
     pub async fn attester(dir: &Path) -> Self {
-        let Self { store, executor, senders, evm, .. } =
-            Self::bridged(dir, |evm| Arc::new(evm)).await;
+        Self::bridged(dir, |evm| Arc::new(evm)).await.with(|it| it.audits_forced = true).await
+    }
+
+    /// Opens the mempool and the chain of a node with an EVM again, with other settings.
+    pub async fn with(self, change: fn(&mut SequencerConfig)) -> Self {
+        let Self { store, executor, senders, evm, .. } = self;
         let reader = evm.clone().unwrap();
         let limits = PoolLimits { block_gas_limit: reader.gas_limit(0), ..PoolLimits::default() };
         let pool = Pool::new(limits, Arc::new(EvmAccounts::new(reader)));
-        Self::assemble(store, executor, pool, senders, |it| it.audits_forced = true, evm).await
+        Self::assemble(store, executor, pool, senders, change, evm).await
     }
 
     async fn and_sets(self) -> Self {
@@ -355,6 +359,7 @@ impl Node {
             metrics: metrics.clone(),
         })
         .await
+        .map(Arc::new)
         .unwrap();
         Self { store, pool, chain, executor, senders, l1, forks, batch_room, reports, evm, metrics }
     }

@@ -11,6 +11,7 @@ mod forced;
 mod forks;
 mod full_pool;
 mod gossip;
+mod inclusion_lists;
 mod intake;
 mod lists;
 mod locked;

@@ -230,6 +230,12 @@ impl Service {
                 Ok(()) => shared.app.validate(&start, &candidate).await,
                 Err(error) => Verdict::Invalid(error.to_string()),
             };
+            if verdict == Verdict::Valid
+                && candidate.round == Round(0)
+                && shared.app.objects(&start, &candidate).await
+            {
+                shared.signer.object(height);
+            }
             let _ = report.send(Report::Validated { height, hash, block, verdict });
         });
     }

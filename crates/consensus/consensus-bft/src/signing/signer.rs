@@ -1,10 +1,13 @@
 //! Signs what the engine sends.
 
-use std::sync::Arc;
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
+};
 
 use alloy_primitives::B256;
 use ande_consensus_api::{ConsensusSigner, SignError, View};
-use ande_primitives::{Height, Round, Signature, Vote as ChainVote};
+use ande_primitives::{EpochSet, Height, Round, Signature, Vote as ChainVote, VoteKind};
 use async_trait::async_trait;
 use bytes::Bytes;
 use malachitebft_core_types::{
@@ -35,6 +38,8 @@ pub(crate) struct EngineSigner {
     earlier: EarlierVotes,
     faults: mpsc::UnboundedSender<String>,
     view: watch::Sender<View>,
+    /// The last height at which the application has objected to the block of round 0.
+    objected_at: Arc<AtomicU64>,
 }
 
 impl EngineSigner {
@@ -44,7 +49,7 @@ impl EngineSigner {
         faults: mpsc::UnboundedSender<String>,
     ) -> Self {
         let (earlier, view) = (EarlierVotes::default(), watch::Sender::default());
-        Self { signer, height_sets, earlier, faults, view }
+        Self { signer, height_sets, earlier, faults, view, objected_at: Arc::default() }
     }
 
     /// Publishes on `view` whether slashing protection rejected the last vote.
@@ -67,6 +72,28 @@ impl EngineSigner {
         self.signer.is_active()
     }
 
+    /// Turns the prevote of round 0 at this height into nil.
+    pub(crate) fn object(&self, height: Height) {
+        self.objected_at.fetch_max(height.0, Ordering::Relaxed);
+    }
+
+    /// Signs the vote that this key may cast in place of `wanted`, and returns its block hash.
+    async fn cast(&self, mut wanted: ChainVote, set: &EpochSet) -> (B256, Option<Signature>) {
+        let may_object = wanted.kind == VoteKind::Prevote && wanted.round == Round(0);
+        let nil = ChainVote { block_hash: B256::ZERO, ..wanted };
+        if may_object && self.objected_at.load(Ordering::Relaxed) == wanted.height.0 {
+            wanted = nil;
+        }
+        let vote = ChainVote { block_hash: self.earlier.choose(&wanted, set), ..wanted };
+        let signed = self.signer.sign_vote(&vote).await;
+        // Only slashing protection remembers an objection across a restart. Abstaining could leave the
+        // round without a quorum of votes.
+        if may_object && vote != nil && matches!(signed, Err(SignError::Refused { .. })) {
+            return (B256::ZERO, self.released(self.signer.sign_vote(&nil).await));
+        }
+        (vote.block_hash, self.released(signed))
+    }
+
     fn on_error(&self, error: &SignError) {
         match error {
             SignError::Refused { .. } => {
@@ -84,9 +111,8 @@ impl EngineSigner {
         let _ = self.faults.send(error);
     }
 
-    /// Signature over a vote or the EIP-712 part of a proposal, none when withheld.
-    async fn sign_slot(&self, vote: &ChainVote) -> Option<Signature> {
-        let signed = self.signer.sign_vote(vote).await;
+    /// Reports the outcome of signing a vote or a proposal, and returns the signature if there is one.
+    fn released(&self, signed: Result<Signature, SignError>) -> Option<Signature> {
         let rejection = match &signed {
             Err(error @ SignError::Refused { .. }) => Some(error.to_string()),
             _ => None,
@@ -146,12 +172,12 @@ impl Signer<Ctx> for EngineSigner {
         let signature = match chain_vote(&self.height_sets, &vote).zip(set) {
             Some((wanted, set)) => {
                 // Malachite counts and publishes the vote that it gets back.
-                let block_hash = self.earlier.choose(&wanted, &set);
+                let (block_hash, signature) = self.cast(wanted, &set).await;
                 vote.value = match block_hash {
                     B256::ZERO => NilOrVal::Nil,
                     hash => NilOrVal::Val(BlockHash(hash)),
                 };
-                self.sign_slot(&ChainVote { block_hash, ..wanted }).await
+                signature
             }
             None => None,
         };
@@ -166,7 +192,7 @@ impl Signer<Ctx> for EngineSigner {
         let signature = match chain_proposal(&self.height_sets, &proposal) {
             Some(vote) => {
                 let message = binding_message(&vote, proposal.pol_round, proposal.proposer);
-                match self.sign_slot(&vote).await {
+                match self.released(self.signer.sign_vote(&vote).await) {
                     Some(main) => self
                         .sign_engine(PROPOSAL_TAG, &message)
                         .await

@@ -122,8 +122,9 @@ impl<'a> ChainParameters<'a> {
         let present = self.values_at(u64::MAX);
         for (parameter, _) in named.iter() {
             let name = parameter.name();
+            let needs_fees = parameter.is_of_fees() || parameter == Parameter::InclusionLists;
             ensure!(
-                present.get(parameter).is_some(),
+                !needs_fees || present.get(Parameter::MinFee).is_some(),
                 "{name} has no effect on a chain without fees"
             );
         }
@@ -151,6 +152,12 @@ impl<'a> ChainParameters<'a> {
             note(
                 "validators signal only if they can use the new place: blobs need l1.beacon_urls, and \
                  Celestia needs the section [celestia]",
+            );
+        }
+        if named.get(Parameter::InclusionLists) == Some(1) {
+            note(
+                "a validator will lose its windows if the others cannot reach its endpoint, or if it \
+                 filters transactions",
             );
         }
         let effective = settings.values();

@@ -20,12 +20,15 @@ use crate::{
 /// transactions that reach the queue first.
 const FEE_MARGIN_DIVISOR: u64 = 10;
 
-/// The approximate L1 gas that a proof adds to a call, with four validators. Larger sets take more.
-const PROOF_GAS: u64 = 280_000;
+/// The approximate L1 gas that a proof adds to a call, and that each of its signatures adds. The figures
+/// follow from `contracts/GAS.md`.
+const PROOF_GAS: usize = 229_000;
+const SIGNATURE_GAS: usize = 10_600;
 
 impl Sponsor {
-    /// Checks a proof, and returns the call for which the sponsor pays the fee.
-    pub async fn force_call(&self, proof: DelayProof) -> Result<Call> {
+    /// Checks a proof, and returns the call for which the sponsor pays the fee. Returns `None` if the
+    /// proof's gas would cost more than that fee.
+    pub async fn force_call(&self, proof: DelayProof) -> Result<Option<Call>> {
         let delay = self.verify(&proof).await?.map_err(|error| eyre!(rejection(error)))?;
         ensure!(
             !self.has_paid(&delay).await?,
@@ -36,11 +39,15 @@ impl Sponsor {
         );
         check_size(&proof.transaction)?;
         let base_fee = self.l1.latest().await?.base_fee_per_gas.unwrap_or_default();
-        if U256::from(base_fee) * U256::from(PROOF_GAS) > self.l1.forced_queue().await?.1 {
-            note(
-                "at this gas price the proof's gas costs more than the queue's fee; `ande tx force \
-                 TRANSACTION` without a proof is cheaper",
-            );
+        let gas = PROOF_GAS + SIGNATURE_GAS * (proof.votes.len() + proof.acceptances.len());
+        let cost = U256::from(base_fee) * U256::from(gas);
+        if cost > with_margin(self.l1.forced_queue().await?.1) {
+            note(&format!(
+                "not using the sponsor: the proof's gas would cost about {} ETH, which is more than \
+                 the queue's fee",
+                format_tokens(cost)
+            ));
+            return Ok(None);
         }
         let surcharge = self.contract.maxSurcharge().call().await.map_err(refused)?;
         if !surcharge.is_zero() {
@@ -51,7 +58,7 @@ impl Sponsor {
             ));
         }
         let call = AndeSponsor::forceCall { proof: proof.into() };
-        Ok(Call::new(*self.contract.address(), &call).value(surcharge))
+        Ok(Some(Call::new(*self.contract.address(), &call).value(surcharge)))
     }
 }
 
@@ -62,12 +69,16 @@ impl L1 {
         check_size(&raw)?;
         let Signed { raw, .. } = Signed::decode(raw, self.domain.l2_chain_id())?;
         let (address, fee) = self.forced_queue().await?;
-        let paid = payment.unwrap_or(fee + fee / U256::from(FEE_MARGIN_DIVISOR));
+        let paid = payment.unwrap_or_else(|| with_margin(fee));
         ensure!(paid >= fee, "the queue's fee is {} ETH; raise --fee", format_tokens(fee));
         note(&format!("you pay the queue {} ETH, in addition to the gas", format_tokens(paid)));
         let call = AndeSequencerCoordinator::enqueueForcedCall { rawTx: raw };
         Ok(Call::new(address, &call).value(paid))
     }
+}
+
+fn with_margin(fee: U256) -> U256 {
+    fee + fee / U256::from(FEE_MARGIN_DIVISOR)
 }
 
 fn check_size(raw: &Bytes) -> Result<()> {

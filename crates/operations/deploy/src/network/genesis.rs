@@ -13,7 +13,11 @@ use super::{
     spec::Spec,
     steps::Addresses,
 };
-use crate::{fees::Fees, gate::with_gate_and_fees, genesis::empty_genesis};
+use crate::{
+    fees::Fees,
+    gate::with_gate_and_fees,
+    genesis::{empty_genesis, enforce_inclusion_lists},
+};
 
 /// A network's genesis.
 #[derive(Debug)]
@@ -43,6 +47,7 @@ impl Genesis {
             format!("{genesis:#}")
         } else {
             let link = BridgeLink { l1_chain_id: spec.l1_chain_id, bridge: at.bridge };
+            enforce_inclusion_lists(&mut genesis);
             let mut fees = Value::Object(spec.fees.clone());
             (fees["time"], fees["surplusTo"]) = (json!(0), json!(at.surplus));
             with_gate_and_fees(&genesis.to_string(), Some(link), Some(Fees::L1), &json!([fees]))?

@@ -247,6 +247,53 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
     },
     Alert {
+        name: "AndeCensorship",
+        severity: Ticket,
+        expr: "max by (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 \
+               or max(increase(ande_inclusion_abandoned_total[30m])) > 0",
+        hold: "0s",
+        summary: "proposers leave out transactions of inclusion lists",
+        meaning: "Several blocks of the validator in the label `proposer` have omitted a transaction \
+                  of an [inclusion list](../explanation/inclusion.md). Without that label, proposers \
+                  with more than a third of the stake have omitted one transaction, and the list no \
+                  longer protects it.",
+        look: &[
+            "grep 'inclusion list' $LOG | tail -n 10",
+            "curl -s $OPS/status | jq '.validators[] | {id, name, objections}'",
+        ],
+        act: &[
+            "Compare the counts with those of the other validators in `ande validator list`. If only \
+             this node objects, check that it can reach the proposer's registered endpoint.",
+            "If the proposer is yours, check that the others can reach `/peer/v1/inclusion` at its \
+             endpoint. It loses its windows until they can, and is then jailed.",
+            "If more than a third of the stake censors, the sender needs [forced \
+             inclusion](../developers/forced-inclusion.md).",
+        ],
+        hides: &[],
+        cases: &[
+            Case {
+                set: &[(
+                    "ande_inclusion_objections_total{job=\"sequencer\",instance=\"node-1\",proposer=\"3\"}",
+                    "1x20 2+1x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[&[("proposer", "3")]],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_inclusion_abandoned_total{job=\"sequencer\",instance=\"node-1\"}",
+                    "0x20 1x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[&[]],
+                also: &[],
+            },
+        ],
+    },
+    Alert {
         name: "AndeEquivocation",
         severity: Page,
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0",

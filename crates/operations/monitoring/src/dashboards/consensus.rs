@@ -113,6 +113,19 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                         "{{instance}}",
                     )],
                 ),
+                lines(
+                    "Objections in 10 minutes, by proposer (contract ID)",
+                    "none",
+                    &[q(
+                        "max by (proposer) (increase(ande_inclusion_objections_total[10m]))",
+                        "{{proposer}}",
+                    )],
+                ),
+                lines(
+                    "Transactions on the inclusion list",
+                    "none",
+                    &[q("ande_inclusion_listed{instance=~\"$instance\"}", "{{instance}}")],
+                ),
                 states(
                     "Leader",
                     &[q("l2_leader_is_leader{instance=~\"$instance\"}", "{{instance}}")],

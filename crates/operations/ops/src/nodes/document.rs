@@ -124,6 +124,8 @@ pub struct Validator {
     pub endpoint: Option<String>,
     /// None if the responding node only follows the chain.
     pub connected: Option<bool>,
+    /// This validator's blocks that omitted a due entry of the responding node's inclusion list.
+    pub objections: Option<u64>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]

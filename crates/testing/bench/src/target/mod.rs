@@ -122,11 +122,12 @@ pub(crate) async fn start_alone(cluster: &mut Cluster, env: &[(&str, &str)]) -> 
     Ok(start.elapsed())
 }
 
-/// Adds the fee rules of a new network. They need a bridge, and so one attester.
+/// Adds the fee rules and the inclusion lists of a new network. Fees need a bridge, and so one attester.
 pub(crate) fn with_fees(config: ClusterConfig) -> Result<ClusterConfig> {
     Ok(ClusterConfig {
         fees: Some(Fees::L1),
         fee_schedule: Some(testnet_schedule(Address::ZERO)),
+        enforces_lists: true,
         ports: config.ports.with_free_attesters(1)?,
         ..config
     })
@@ -145,6 +146,7 @@ pub(crate) fn config(
         gas_limit: ande_deploy::genesis::LOCAL_GAS_LIMIT,
         fees: None,
         fee_schedule: None,
+        enforces_lists: false,
         accounts: None,
         mode,
         settles: mode == Mode::Contract,

@@ -41,7 +41,7 @@ impl Load {
                 (Work::Calldata(bytes - ENVELOPE_BYTES), Arrivals::Bursts(LARGE_BLOCK_TRANSACTIONS))
             }
             Case::Idle => (Work::Calldata(100_000), Arrivals::Every(Duration::from_secs(5))),
-            Case::Lossy | Case::Faults => return None,
+            Case::Lossy | Case::Faults | Case::Hostile | Case::Censors => return None,
         };
         Some(Self { work, arrivals })
     }

@@ -7,12 +7,15 @@
 //! | `network` | the validators |
 //! | `client`, `heads` | the times of receipts and of blocks |
 //! | `latency`, `faults` | the measurements under load, and with a failing proposer |
+//! | `censors`, `hostile` | inclusion lists against censors, and among honest validators |
 //! | `simplex` | another consensus protocol on the same links |
 
+mod censors;
 mod client;
 mod emulator;
 mod faults;
 mod heads;
+mod hostile;
 mod latency;
 mod links;
 mod namespace;
@@ -38,7 +41,7 @@ use self::{
     report::{FaultRow, Figures, Report, Row, SimplexRow},
     simplex::Simplex,
 };
-use crate::options::Options;
+use crate::{options::Options, target::NODE_LIMITS};
 
 /// The timeout of every wait.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -58,17 +61,18 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     for &delay_ms in &wan.delays {
         let link = Link { delay_ms, jitter_ms: wan.jitter, loss_percent: wan.loss };
         let links = || Links::equal(options.validators, link).with(&wan.links);
-        if !wan.cases.iter().all(is_worldwide) {
+        if wan.cases.iter().any(|case| Load::of(*case).is_some()) {
             say(&format!("{} validators, {delay_ms} ms apart", options.validators));
             let dir = dir.join(format!("{delay_ms}-ms"));
-            let network = Network::start(options, &dir, &emulator, links()).await?;
+            let network = Network::start(options, &dir, &emulator, links(), |_| ()).await?;
             benchmark.equal_links(&network, delay_ms).await?;
             let ClusterConfig { block_time, rotation, .. } = *network.target.cluster()?.config();
             network.target.stop().await?;
             if let Some(programs) = &wan.simplex {
                 let duration = Duration::from_secs(wan.load_seconds.into());
                 let run = Simplex { programs, links: links(), block_time, rotation, duration };
-                let finality_ms = simplex::finality_ms(run, &emulator, &dir.join("simplex")).await?;
+                let finality_ms =
+                    simplex::finality_ms(run, &emulator, &dir.join("simplex")).await?;
                 say(&format!("Simplex: {finality_ms} ms to finality"));
                 benchmark.report.simplex.push(SimplexRow { delay_ms, finality_ms });
             }
@@ -77,9 +81,16 @@ pub(crate) async fn run(options: &Options, dir: &Path, say: &dyn Fn(&str)) -> Re
     if wan.cases.iter().any(is_worldwide) {
         say("validators at unequal distances, with loss");
         let links = Links::world().with(&wan.links);
-        let mut network = Network::start(options, &dir.join("world"), &emulator, links).await?;
+        let dir = dir.join("world");
+        let mut network = Network::start(options, &dir, &emulator, links, |_| ()).await?;
         benchmark.worldwide(&mut network).await?;
         network.target.stop().await?;
+    }
+    if wan.cases.contains(&Case::Hostile) {
+        benchmark.hostile(dir, &emulator).await?;
+    }
+    if wan.cases.contains(&Case::Censors) {
+        benchmark.censors(dir, &emulator).await?;
     }
     options.print(&benchmark.report)
 }
@@ -147,8 +158,44 @@ impl Benchmark<'_> {
         Ok(())
     }
 
+    async fn hostile(&mut self, dir: &Path, emulator: &Emulator) -> Result<()> {
+        let Options { wan, .. } = self.options;
+        (self.say)(&format!("hostile senders and restarts for {} minutes", wan.hostile_minutes));
+        let (links, dir) = (Links::world().with(&wan.links), dir.join("hostile"));
+        let throttled = |config: &mut ClusterConfig| add_env(config, &hostile::SETTINGS);
+        let mut network = Network::start(self.options, &dir, emulator, links, throttled).await?;
+        let duration = Duration::from_mins(wan.hostile_minutes.into());
+        self.report.hostile = Some(hostile::measure(&mut network, duration).await?);
+        network.target.stop().await
+    }
+
+    async fn censors(&mut self, dir: &Path, emulator: &Emulator) -> Result<()> {
+        for has_lists in [true, false] {
+            let link = Link { delay_ms: 50, jitter_ms: 0, loss_percent: 0.0 };
+            let links = Links::equal(censors::VALIDATORS, link);
+            let dir = dir.join(format!("lists-{has_lists}"));
+            let change = |config: &mut ClusterConfig| {
+                config.enforces_lists = has_lists;
+                // Without lists, the sender's backlog outgrows the default limit for one sender.
+                add_env(config, &NODE_LIMITS);
+            };
+            let mut network = Network::start(self.options, &dir, emulator, links, change).await?;
+            for count in censors::COUNTS {
+                let row = censors::measure(&mut network, count).await?;
+                (self.say)(&row.to_string());
+                self.report.censors.push(row);
+            }
+            network.target.stop().await?;
+        }
+        Ok(())
+    }
+
     fn add(&mut self, row: Row) {
         (self.say)(&row.to_string());
         self.report.loads.push(row);
     }
+}
+
+fn add_env(config: &mut ClusterConfig, env: &[(&str, &str)]) {
+    config.nodes.env.extend(env.iter().map(|(name, value)| ((*name).into(), (*value).into())));
 }

@@ -39,12 +39,14 @@ pub(super) struct Network {
 }
 
 impl Network {
-    /// Starts one validator for each end of the links, and waits until all are connected.
+    /// Starts one validator for each end of the links, and waits until all are connected. `change` can
+    /// depart from the settings of a new network.
     pub(super) async fn start(
         options: &Options,
         dir: &Path,
         emulator: &Emulator,
         links: Links,
+        change: impl FnOnce(&mut ClusterConfig),
     ) -> Result<Self> {
         let block_time_ms = options.block_time_ms.unwrap_or(NetworkSettings::BLOCK_TIME_MS);
         let (rotation, windows_per_epoch) = default_schedule(block_time_ms.max(1));
@@ -58,6 +60,7 @@ impl Network {
             ..target::with_fees(usual)?
         };
         config.nodes.propose_timeout = None;
+        change(&mut config);
         let ports: Vec<_> = config.ports.nodes.iter().map(|it| vec![it.p2p, it.rpc]).collect();
         emulator.connect(links, &ports)?;
         let target = Target::Cluster(Box::new(Cluster::start(config, &|_| ()).await?));

@@ -24,6 +24,11 @@ pub(super) enum Case {
     Lossy,
     /// The same seven validators: the longest time without a block when the proposer fails.
     Faults,
+    /// The same seven validators beside hostile senders and restarts: the objections among them.
+    Hostile,
+    /// Seven validators 50 ms apart, of which some censor a sender, with and without inclusion lists.
+    /// The node must be built with the feature `failpoints`.
+    Censors,
 }
 
 /// The options of the WAN benchmark.
@@ -64,6 +69,9 @@ pub(crate) struct WanOptions {
     /// With --wan: the number of blocks of the case `lossy`.
     #[arg(long, value_name = "BLOCKS", default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(1..), requires = "wan")]
     pub(super) lossy_blocks: u64,
+    /// With --wan: the duration of the case `hostile`.
+    #[arg(long, value_name = "MINUTES", default_value_t = 60, value_parser = clap::value_parser!(u16).range(1..), requires = "wan")]
+    pub(super) hostile_minutes: u16,
 }
 
 #[cfg(test)]

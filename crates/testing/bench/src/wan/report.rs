@@ -70,11 +70,45 @@ pub(super) struct SimplexRow {
     pub(super) finality_ms: f64,
 }
 
+/// The time from sending a censored transaction to its receipt.
+#[derive(Debug, Serialize)]
+pub(super) struct CensorRow {
+    pub(super) censors: usize,
+    pub(super) has_lists: bool,
+    pub(super) p50_ms: u128,
+    pub(super) worst_ms: u128,
+    pub(super) lost_rounds: u32,
+    /// The most entries that the brake has taken off one validator's list.
+    pub(super) abandoned: u64,
+}
+
+/// What honest validators did under hostile load.
+#[derive(Debug, Default, Serialize)]
+pub(super) struct HostileRow {
+    pub(super) minutes: u64,
+    pub(super) blocks: u64,
+    /// The transactions that a mempool has accepted, including replacements.
+    pub(super) accepted: usize,
+    pub(super) restarts: u32,
+    /// The highest suggested tip, which follows the floor, in wei.
+    pub(super) highest_tip: u128,
+    /// The lowest limit on the bytes of a block that a proposer has set itself.
+    pub(super) smallest_block_limit: Option<u64>,
+    /// The inclusion lists that proposers have received.
+    pub(super) lists: u64,
+    /// The objections of all validators.
+    pub(super) objections: u64,
+    /// The rounds that were lost for any reason, such as the restart of a proposer.
+    pub(super) lost_rounds: u32,
+}
+
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Report {
     pub(super) loads: Vec<Row>,
     pub(super) simplex: Vec<SimplexRow>,
     pub(super) faults: Vec<FaultRow>,
+    pub(super) censors: Vec<CensorRow>,
+    pub(super) hostile: Option<HostileRow>,
 }
 
 const HEAD: &str = "                  to the receipt, ms    block, ms         per block and validator
@@ -94,7 +128,34 @@ impl fmt::Display for Report {
             let longest = gaps_ms.iter().max().unwrap_or(&0);
             write!(f, "\n{fault:?} proposer: no block for {middle} ms, at most {longest} ms")?;
         }
-        Ok(())
+        self.censors.iter().try_for_each(|row| write!(f, "\n{row}"))?;
+        self.hostile.iter().try_for_each(|row| write!(f, "\n{row}"))
+    }
+}
+
+impl fmt::Display for CensorRow {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { censors, has_lists, p50_ms, worst_ms, lost_rounds, abandoned } = self;
+        let lists = if *has_lists { "with lists" } else { "without lists" };
+        write!(f, "{censors} censoring, {lists}: median {p50_ms} ms, worst {worst_ms} ms, ")?;
+        write!(f, "{lost_rounds} lost rounds, {abandoned} abandoned entries")
+    }
+}
+
+impl fmt::Display for HostileRow {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { minutes, blocks, accepted, restarts, highest_tip, .. } = self;
+        let Self { lists, objections, lost_rounds, .. } = self;
+        let limit = self.smallest_block_limit.unwrap_or(0);
+        writeln!(
+            f,
+            "{minutes} hostile minutes: {blocks} blocks, {accepted} transactions, {restarts} restarts"
+        )?;
+        writeln!(
+            f,
+            "suggested tips of up to {highest_tip} wei, blocks limited to as little as {limit} bytes"
+        )?;
+        write!(f, "{lists} lists received, {objections} objections, {lost_rounds} lost rounds")
     }
 }
 

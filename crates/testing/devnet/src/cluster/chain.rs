@@ -8,7 +8,9 @@ use ande_deploy::{
     DeployPlan,
     development::existing,
     fees::devnet_schedule,
-    genesis::{Executor, add_accounts, write_genesis_of},
+    genesis::{
+        Executor, add_accounts, edit_genesis, editable, enforce_inclusion_lists, write_genesis_of,
+    },
 };
 use eyre::{Context as _, Result, bail, ensure};
 
@@ -70,6 +72,13 @@ pub(super) async fn new_chain(
     };
     if let Some(accounts) = &config.accounts {
         deployment.genesis_hash = add_accounts(&config.dir, accounts)?;
+    }
+    if config.enforces_lists {
+        edit_genesis(&config.dir, |text| {
+            let (mut genesis, _) = editable(text)?;
+            enforce_inclusion_lists(&mut genesis);
+            Ok(format!("{genesis:#}"))
+        })?;
     }
     let bridge_on = (!attesters.is_empty()).then_some(config.l1_chain_id);
     if bridge_on.is_some() || config.fees.is_some() {

@@ -38,6 +38,8 @@ pub struct ClusterConfig {
     pub fees: Option<Fees>,
     /// `config.fees` of a new chain with [`Fees::L1`], instead of a devnet's.
     pub fee_schedule: Option<serde_json::Value>,
+    /// Whether the validators of a new chain with fees enforce their inclusion lists.
+    pub enforces_lists: bool,
     /// Time between blocks.
     pub block_time: Duration,
     /// Heights per window.

@@ -184,6 +184,7 @@ impl Options {
             gas_limit: if has_bridge { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees,
             fee_schedule: None,
+            enforces_lists: false,
             accounts: None,
             block_time,
             rotation,

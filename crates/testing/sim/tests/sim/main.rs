@@ -11,7 +11,7 @@ use serde_json::Value;
 
 /// Faults and branches that the fixed seeds must reach. Without this list, a change could make the
 /// runs harmless and leave them passing.
-const REACHED: [&str; 50] = [
+const REACHED: [&str; 52] = [
     "fault: L1 outage",
     "fault: L1 reorg",
     "fault: clock skew",
@@ -21,6 +21,7 @@ const REACHED: [&str; 50] = [
     "fault: full disk",
     "fault: loss",
     "fault: loss of blocks",
+    "fault: objections",
     "fault: parameter change",
     "fault: partition",
     "fault: permanent silence",
@@ -51,6 +52,7 @@ const REACHED: [&str; 50] = [
     "forged proposal of a later round",
     "lock carried into a later round",
     "new era",
+    "objection",
     "parameter change reorged out of L1",
     "peer banned",
     "remote signer restored",

@@ -5,6 +5,7 @@
 mod backups;
 mod bridge;
 mod celestia;
+mod censorship;
 mod client;
 mod cluster_changes;
 mod crashes;

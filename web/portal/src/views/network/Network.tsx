@@ -50,7 +50,7 @@ export function Network(): JSX.Element {
         {batches.length > 0 && <BatchChart batches={batches} />}
         <FeeChart fees={fees} history={history} />
       </div>
-      {settles && <ValidatorTable />}
+      {settles && <ValidatorTable node={status} />}
     </>
   )
 }

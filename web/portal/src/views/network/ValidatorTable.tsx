@@ -1,6 +1,6 @@
-import type { Validator } from '@ande/sdk'
+import type { NodeStatus, Validator } from '@ande/sdk'
 import type { JSX } from 'preact'
-import { amount, plain } from '../../format.ts'
+import { amount, count, plain } from '../../format.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import { usePortal } from '../../portal.ts'
 import { Hex } from '../../ui/Hex.tsx'
@@ -19,10 +19,11 @@ const STATES: Record<Validator['status'], [Tone, string]> = {
   tombstoned: ['error', 'Slashed'],
 }
 
-export function ValidatorTable(): JSX.Element {
+export function ValidatorTable({ node }: { node: NodeStatus }): JSX.Element {
   const { l1, chain, canReadL1 } = usePortal()
   const polled = useL1Poll(() => readRegistry(l1, chain), [], INTERVAL_MS)
   const registry = polled.data
+  const objections = (id: number) => node.validators?.find((it) => it.id === id)?.objections ?? 0
   return (
     <Card title="Registered validators" aside={<small>Read from L1</small>}>
       {canReadL1 ? <Pending of={polled} /> : <L1Prompt />}
@@ -32,7 +33,12 @@ export function ValidatorTable(): JSX.Element {
           columns={['Validator', 'Status', 'Stake', 'Owner', 'Endpoint']}
           rows={registry.validators.map(({ id, status, stake, owner, endpoint }) => [
             id,
-            <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>,
+            <>
+              <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>{' '}
+              {objections(id) > 0 && (
+                <Badge tone="warning">Objections from this node: {count(objections(id))}</Badge>
+              )}
+            </>,
             amount(stake, registry.unit),
             <Hex value={owner} />,
             // The validator chooses this text, so it is not a link.

@@ -34,7 +34,7 @@ use crate::{
 pub(super) struct ForceArgs {
     #[arg(help = TRANSACTION_HELP, group = "subject")]
     transaction: Option<Named>,
-    /// The file of `ande tx prove`, for which the sponsor pays the queue's fee
+    /// The file of `ande tx prove`, for which the sponsor pays the queue's fee if that is cheaper for you
     #[arg(long, value_name = "FILE", group = "subject")]
     proof: Option<PathBuf>,
     /// Amount to pay the queue without a proof. The queue refunds nothing [default: its current fee
@@ -79,16 +79,24 @@ struct Outcome {
 impl ForceArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let sender = self.mode.sender(|| self.payer.key())?;
-        let (l1, raw, call) = match (&self.proof, &self.transaction) {
-            (Some(file), _) => self.sponsored(file).await?,
-            (None, named) => self.paid(named.clone().wrap_err("pass a transaction")?).await?,
+        let (l1, raw, of_sponsor) = match (&self.proof, &self.transaction) {
+            (Some(file), _) => self.proven(file).await?,
+            (None, named) => {
+                let l1 = self.l1.open().await?;
+                (l1, self.find(named.clone().wrap_err("pass a transaction")?).await?, None)
+            }
+        };
+        let sponsored = of_sponsor.is_some();
+        let call = match of_sponsor {
+            Some(call) => call,
+            None => l1.force_call(raw.clone(), self.fee).await?,
         };
         if sender.sends() {
             note("sending the transaction to the forced queue on L1");
         }
         let receipt = sender.send(&l1.deployment.url, call).await?;
         let index = receipt.and_then(|it| it.decoded_log::<ForcedEnqueued>()).map(|it| it.index);
-        let (transaction, sponsored) = (keccak256(&raw), self.proof.is_some());
+        let transaction = keccak256(&raw);
         let outcome = match index.filter(|_| self.wait) {
             Some(index) => Some(self.wait_for_block(index, transaction).await?),
             None => None,
@@ -100,30 +108,26 @@ impl ForceArgs {
         if is_skipped { Err(BadNews.into()) } else { Ok(()) }
     }
 
-    /// Checks a proof, and returns the call of the sponsor.
-    async fn sponsored(&self, file: &Path) -> Result<(L1, Bytes, Call)> {
+    /// Checks a proof, and returns the call of the sponsor if that is the cheaper way.
+    async fn proven(&self, file: &Path) -> Result<(L1, Bytes, Option<Call>)> {
         let proof = files::read_proof(file)?;
         let sponsor = self.l1.open_sponsor().await?;
         let (raw, call) = (proof.transaction.clone(), sponsor.force_call(proof).await?);
         Ok((sponsor.l1, raw, call))
     }
 
-    /// Checks a transaction, and returns the call of the coordinator.
-    async fn paid(&self, named: Named) -> Result<(L1, Bytes, Call)> {
-        let l1 = self.l1.open().await?;
-        let raw = match named {
-            Named::Raw(raw) => raw,
+    async fn find(&self, named: Named) -> Result<Bytes> {
+        match named {
+            Named::Raw(raw) => Ok(raw),
             Named::Hash(hash) => {
                 Source::new(&self.node)?.transaction(hash).await?.wrap_err_with(|| {
                     format!(
                         "{} does not have {hash}; pass the signed transaction instead",
                         self.node
                     )
-                })?
+                })
             }
-        };
-        let call = l1.force_call(raw.clone(), self.fee).await?;
-        Ok((l1, raw, call))
+        }
     }
 
     async fn wait_for_block(&self, index: u64, hash: B256) -> Result<Outcome> {

@@ -56,8 +56,8 @@ enum Command {
     Verify(VerifyArgs),
     /// Queue a transaction on L1 for forced inclusion
     ///
-    /// With --proof the chain's sponsor contract pays the queue's fee. Otherwise you pay it. You
-    /// always pay the L1 gas.
+    /// With --proof the chain's sponsor contract pays the queue's fee, unless the gas to verify the
+    /// proof would cost you more than that fee. Otherwise you pay it. You always pay the L1 gas.
     #[command(after_help = "Examples:\n  \
         ande tx force --proof proof.json --key my.key --wait --network network.json --l1-rpc https://ethereum.example\n  \
         ande tx force 0x02f8... --key my.key --network network.json --l1-rpc https://ethereum.example")]

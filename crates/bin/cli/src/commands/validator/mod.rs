@@ -1,6 +1,7 @@
 //! `ande validator`: registers and manages a validator.
 
 pub(super) mod args;
+mod list;
 mod show;
 mod sweep;
 
@@ -15,7 +16,7 @@ use ande_client::{
     sender::Step,
     text::note,
     validator::{Duty, Owner},
-    validators::{RegisteredValidator, list},
+    validators::RegisteredValidator,
     voting_key,
 };
 use clap::{Args, Subcommand};
@@ -24,7 +25,8 @@ use serde::Serialize;
 
 use self::{
     args::{CheckArgs, NewKeyArgs, Node, OwnerKey},
-    show::{ShowArgs, rows},
+    list::ListArgs,
+    show::ShowArgs,
     sweep::SweepArgs,
 };
 use crate::{deployment::ChainArgs, forecast::annotate, output::Output, sender::describe};
@@ -32,7 +34,11 @@ use crate::{deployment::ChainArgs, forecast::annotate, output::Output, sender::d
 #[derive(Debug, Subcommand)]
 pub(crate) enum ValidatorCommand {
     /// List all validators, of any status
-    List,
+    ///
+    /// With --config or --node, the column OBJECTIONS counts each validator's blocks that left out a
+    /// transaction of an inclusion list. It is the median of the other validators' counts since their
+    /// nodes started.
+    List(ListArgs),
     /// Show one validator; with --config or --node, also its income, spending and runway
     Show(ShowArgs),
     /// Approve the stake and register a validator
@@ -191,13 +197,7 @@ impl ValidatorCommand {
         let mut new_key_from_epoch = None;
         let event = self.event();
         let owner = match self {
-            Self::List => {
-                let deployment = chain.open().await?;
-                let mut all = list(&deployment).await?;
-                annotate(chain, &deployment, &mut all).await;
-                let outlooks: String = all.iter().map(RegisteredValidator::outlook).collect();
-                return output.show(&all, |all| rows(all) + &outlooks);
-            }
+            Self::List(args) => return args.run(chain, output).await,
             Self::Show(args) => return args.run(chain, output).await,
             Self::Sweep(args) => return args.run(chain, output).await,
             Self::Register { key, checks, node, stake, signer_key } => {

@@ -3,7 +3,7 @@
 use alloy::primitives::Address;
 use ande_client::{
     send::refused,
-    text::{note, table},
+    text::note,
     validators::{RegisteredValidator, find},
 };
 use ande_ops::nodes::ask_fees;
@@ -77,20 +77,4 @@ fn lines(validator: &RegisteredValidator) -> String {
     rows.extend(validator.leaving().map(|words| ("leaves", words)));
     rows.extend(validator.locked_until().map(|time| ("unlocked", date(time))));
     rows.iter().map(|(name, value)| format!("{name:10}{value}\n")).collect()
-}
-
-/// Formats a table with one row per validator.
-pub(crate) fn rows(all: &[RegisteredValidator]) -> String {
-    let row = |it: &RegisteredValidator| {
-        vec![
-            it.id.to_string(),
-            it.status.to_owned(),
-            it.signer.to_string(),
-            it.stake.clone(),
-            it.weight.clone(),
-            it.endpoint.clone(),
-        ]
-    };
-    let rows: Vec<_> = all.iter().map(row).collect();
-    table(&["ID", "STATUS", "SIGNER", "STAKE", "WEIGHT", "ENDPOINT"], &rows)
 }

@@ -18,7 +18,7 @@ use ande_primitives::SignedAcceptance;
 use ande_rpc::delay::DelayProof;
 use ande_testkit::{Plan, TestCluster, json_in};
 use eyre::{ContextCompat as _, Result, ensure};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     documents::{fenced, path, read, run, run_despite_faults},
@@ -139,6 +139,7 @@ async fn scenario(cluster: &mut TestCluster) -> Result<()> {
     rejections::invalid_proofs(cluster, &user, &proof).await?;
     ensure!(cluster.rpc(0)?.transaction_height(first.hash).await?.is_none(), "not censored");
 
+    with_dear_gas_the_user_would_pay_the_fee(cluster, &user).await?;
     the_sponsor_pays(cluster, &user, force).await?;
     ensure!(cluster.rpc(follower)?.transaction_height(first.hash).await?.is_some());
     rejections::used_proof(cluster, &user, proof).await?;
@@ -177,6 +178,24 @@ async fn every_endpoint_serves_the_receipts(
         }
         ensure!(cluster.counter(index, "ande_acceptances_total{outcome=\"signed\"}").await? == 1);
     }
+    Ok(())
+}
+
+async fn with_dear_gas_the_user_would_pay_the_fee(
+    cluster: &TestCluster,
+    user: &User,
+) -> Result<()> {
+    let l1 = Rpc::new(cluster.cluster().l1_url(), LIMIT)?;
+    let mine_with = async |base_fee: u64| {
+        l1.call::<Value>("anvil_setNextBlockBaseFeePerGas", json!([U256::from(base_fee)])).await?;
+        l1.call::<Value>("evm_mine", json!([])).await
+    };
+    // The base fee falls by an eighth each second, and stays above 0.4 gwei for half a minute.
+    mine_with(20_000_000_000).await?;
+    let command = format!("ande tx force --proof proof.json --key my.key --dry-run --json {CHAIN}");
+    let said = user.run(&command).await?;
+    mine_with(1_000_000).await?;
+    ensure!(said.contains("not using the sponsor") && said.contains("enqueueForced"), "{said}");
     Ok(())
 }
 
