@@ -9,11 +9,25 @@ use parking_lot::Mutex;
 /// Blocks whose tips are kept.
 const CACHED_BLOCKS: NonZeroUsize = NonZeroUsize::MIN.saturating_add(63);
 
-/// Tip and gas of one transaction, ordered by tip.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+/// One transaction in a list that ascends by tip.
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct Paid {
     pub(crate) tip: u128,
-    pub(crate) gas: u64,
+    /// The gas of this transaction and of those before it in the list.
+    pub(crate) cumulative_gas: u64,
+}
+
+impl Paid {
+    /// Makes the list from the tip and the gas of each transaction.
+    pub(crate) fn list(mut transactions: Vec<(u128, u64)>) -> Arc<[Self]> {
+        transactions.sort_unstable();
+        let mut cumulative_gas = 0;
+        let paid = transactions.into_iter().map(|(tip, gas)| {
+            cumulative_gas += gas;
+            Self { tip, cumulative_gas }
+        });
+        paid.collect()
+    }
 }
 
 /// The lower bound of every suggestion.

@@ -88,13 +88,12 @@ impl Pool {
         self.accounts.account(address).ok().flatten()
     }
 
-    /// Returns up to `count` of the `wanted` transactions that are next for their senders and
+    /// Returns the `wanted` transactions that are next for their senders and
     /// arrived by the given time, oldest first.
     #[must_use]
-    pub fn oldest_next(
+    pub fn waiting_next(
         &self,
         arrived_by: Duration,
-        count: usize,
         wanted: impl Fn(&PooledTransaction, Account) -> bool,
     ) -> Vec<Arc<PooledTransaction>> {
         let heads = self.by_sender.values().filter_map(|queue| {
@@ -103,7 +102,7 @@ impl Pool {
         });
         let mut heads = Vec::from_iter(heads);
         heads.sort_unstable_by_key(|entry| entry.arrival);
-        heads.into_iter().take(count).map(|entry| Arc::clone(&entry.tx)).collect()
+        heads.into_iter().map(|entry| Arc::clone(&entry.tx)).collect()
     }
 }
 

@@ -24,11 +24,13 @@ pub(super) struct BuildTimer<'a> {
     limit: &'a TimeLimit,
     begun: Instant,
     reserve_begun: Option<Instant>,
+    /// When the running transaction started, if it is a listed one.
+    listed_since: Option<Instant>,
 }
 
 impl<'a> BuildTimer<'a> {
     pub(super) fn start(limit: &'a TimeLimit) -> Self {
-        Self { limit, begun: Instant::now(), reserve_begun: None }
+        Self { limit, begun: Instant::now(), reserve_begun: None, listed_since: None }
     }
 
     /// Returns the decision for the next transaction.
@@ -36,8 +38,15 @@ impl<'a> BuildTimer<'a> {
         let Some(listed) = &self.limit.listed else { return self.in_time(next, so_far.logged) };
         // The gas of the quota is too little to reach the limit on logs.
         let is_below_quota = so_far.gas < listed.gas && so_far.bytes < listed.bytes;
+        // Listed transactions must not use up the reserve, or slow ones could crowd out the others again.
+        if let (Some(since), Some(begun)) = (self.listed_since.take(), &mut self.reserve_begun) {
+            *begun += since.elapsed();
+        }
+        if is_below_quota && listed.hashes.contains(&next.hash) {
+            self.listed_since = Some(Instant::now());
+            return Step::Run;
+        }
         match self.in_time(next, so_far.logged) {
-            _ if is_below_quota && listed.hashes.contains(&next.hash) => Step::Run,
             Step::Stop if is_below_quota => Step::Skip,
             Step::Run if so_far.bytes + next.raw.length() > listed.max_bytes => Step::Skip,
             step => step,

@@ -4,7 +4,9 @@ use std::{sync::Arc, time::Duration};
 
 use alloy_consensus::TxEip1559;
 use alloy_primitives::{Address, B256, Bytes, TxKind, hex, keccak256};
-use ande_execution::{EvmGenesis, Executor as _, Payload, PayloadStatus, SenderSource, TimeLimit};
+use ande_execution::{
+    EvmGenesis, Executor as _, Listed, Payload, PayloadStatus, SenderSource, TimeLimit,
+};
 use ande_primitives::Transactions;
 use tokio::sync::Notify;
 
@@ -57,6 +59,25 @@ async fn only_reserved_transactions_start_after_the_time_and_only_during_the_res
         assert!(built.transactions.iter().eq(expected.iter().map(|index| &all[*index])));
         assert_eq!(node.validate(&built).await, PayloadStatus::Valid);
     }
+}
+
+#[tokio::test]
+async fn a_listed_transaction_starts_after_the_time_and_leaves_the_reserve_whole() {
+    let proposer = Node::with(with_much_gas());
+    let slow =
+        TxEip1559 { gas_limit: 1 << 27, to: TxKind::Create, input: hex!("5b5f56").into(), ..tx(0) };
+    let quick = |who| wallet(who).raw(TxEip1559 { gas_limit: 100_000, ..tx(0) });
+    let all = vec![quick(0), quick(1), wallet(2).raw(slow), quick(3), quick(4)];
+    let hashes = |indices: &[usize]| indices.iter().map(|index| keccak256(&all[*index])).collect();
+    let listed =
+        Listed { hashes: hashes(&[2, 3]), gas: 1 << 20, bytes: 1 << 20, max_bytes: 1 << 20 };
+    let (reserve, reserved) = (Duration::from_millis(100), hashes(&[4]));
+    let limit = TimeLimit { time: Duration::ZERO, reserve, reserved, listed: Some(listed) };
+    let attributes = proposer.attributes().await;
+    let building =
+        proposer.executor.propose_within(limit, attributes, Vec::new(), all.clone().into(), None);
+    // The slow transaction uses up the quota, so the second listed one is an ordinary one.
+    assert!(building.await.unwrap().transactions.iter().eq([0, 2, 4].map(|index| &all[index])));
 }
 
 #[tokio::test]

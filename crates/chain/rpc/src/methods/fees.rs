@@ -50,17 +50,16 @@ async fn paid(context: &Context, number: u64) -> Result<Arc<[Paid]>, RpcError> {
 
 fn tips(body: &Body, receipts: &IndexedReceipts) -> Result<Arc<[Paid]>, RpcError> {
     let base_fee = body.sealed.header.base_fee_per_gas.unwrap_or_default();
-    let mut paid = body
+    let paid = body
         .transactions
         .iter()
         .zip(receipts.iter())
         .map(|(raw, receipt)| {
             let tip = envelope(raw)?.effective_tip_per_gas(base_fee).unwrap_or_default();
-            Ok(Paid { tip, gas: receipt?.gas_used })
+            Ok((tip, receipt?.gas_used))
         })
         .collect::<Result<Vec<_>, RpcError>>()?;
-    paid.sort_unstable();
-    Ok(paid.into())
+    Ok(Paid::list(paid))
 }
 
 /// Returns the tip that gets a transaction into a block in time.
@@ -110,7 +109,10 @@ async fn sampled_block(
         return Ok(Arc::default());
     }
     let paid = paid(context, number).await?;
-    Ok(paid.iter().filter(|paid| paid.tip >= LOWEST_SAMPLE).copied().collect())
+    let (ignored, sampled) = paid.split_at(paid.partition_point(|paid| paid.tip < LOWEST_SAMPLE));
+    let ignored_gas = ignored.last().map_or(0, |paid| paid.cumulative_gas);
+    let rebased = |paid: &Paid| Paid { cumulative_gas: paid.cumulative_gas - ignored_gas, ..*paid };
+    Ok(sampled.iter().map(rebased).collect())
 }
 
 fn percentile(samples: &mut [u128]) -> Option<u128> {
@@ -227,28 +229,12 @@ fn check_percentiles(percentiles: &[f64]) -> Result<(), RpcError> {
 
 /// Tips at percentiles of the gas of a block.
 fn rewards(paid: &[Paid], percentiles: &[f64]) -> Vec<u128> {
-    let gas_used: u64 = paid.iter().map(|paid| paid.gas).sum();
-    let mut entries = paid.iter().peekable();
-    let mut tip = 0;
-    let mut below = 0u64;
-    percentiles
-        .iter()
-        .map(|percentile| {
-            let threshold = (gas_used as f64 * percentile / 100.0) as u64;
-            if below == 0
-                && let Some(first) = entries.next()
-            {
-                (tip, below) = (first.tip, first.gas);
-            }
-            while below < threshold
-                && let Some(entry) = entries.next()
-            {
-                tip = entry.tip;
-                below += entry.gas;
-            }
-            tip
-        })
-        .collect()
+    let Some(last) = paid.last() else { return vec![0; percentiles.len()] };
+    let tip_at = |percentile: &f64| {
+        let threshold = (last.cumulative_gas as f64 * percentile / 100.0) as u64;
+        paid.get(paid.partition_point(|paid| paid.cumulative_gas < threshold)).unwrap_or(last).tip
+    };
+    percentiles.iter().map(tip_at).collect()
 }
 
 fn ratio(used: u64, limit: u64) -> f64 {
@@ -261,7 +247,7 @@ mod tests {
 
     #[test]
     fn rewards_follow_the_gas() {
-        let paid = [(1, 30), (2, 50), (10, 20)].map(|(tip, gas)| Paid { tip, gas });
+        let paid = Paid::list(vec![(10, 20), (1, 30), (2, 50)]);
         let at = |percentiles: &[f64]| rewards(&paid, percentiles);
         assert_eq!(at(&[0.0, 30.0, 31.0, 80.0, 81.0, 100.0]), [1, 1, 2, 2, 10, 10]);
         assert_eq!(at(&[100.0]), [10]);

@@ -1,6 +1,7 @@
 //! The block space that a block's forced transactions and closing call leave to the mempool.
 
-use ande_execution::{Attributes, FeeReport, Listed};
+use alloy_primitives::Bytes;
+use ande_execution::{Attributes, FeeReport, ForcedInput, Listed};
 use ande_primitives::fees::ClosingSpace;
 use ande_txpool::{BlockRoom, PooledTransaction};
 
@@ -43,6 +44,11 @@ impl Frame {
         let (bytes, gas) =
             (room.bytes.saturating_sub(self.bytes()), self.gas().saturating_sub(self.forced.gas));
         BlockRoom { bytes, gas, ..room }
+    }
+
+    /// Whether the block has a transaction as a forced one.
+    pub(super) fn is_forced(&self, raw: &Bytes) -> bool {
+        self.forced.inputs.iter().any(|it| matches!(it, ForcedInput::Transaction(it) if it == raw))
     }
 
     /// Returns the executor's orders for listed transactions in a block with this space.

@@ -74,6 +74,8 @@ impl Chain {
             (chosen, reserved) = select(room);
         }
         frame.owed.add_to(&mut chosen);
+        // The executor would drop the duplicate, and its sender's next transaction would be out of order.
+        chosen.retain(|it| !frame.is_forced(it.raw()));
         let transactions = match self.parts.config.ordering {
             Ordering::Arrival => pool.offer(chosen.iter()),
             Ordering::TipDescending => {

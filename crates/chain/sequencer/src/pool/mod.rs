@@ -51,7 +51,7 @@ use crate::{
 };
 
 /// Largest header of an RLP list below 16 MiB.
-const RLP_LIST_HEADER: usize = 4;
+pub(crate) const RLP_LIST_HEADER: usize = 4;
 /// Arrivals that a slow listener may be behind before it loses some.
 const ARRIVALS: usize = 4096;
 /// Journaled transactions recovered at the same time at the start.
@@ -360,15 +360,14 @@ impl TransactionPool {
         self.held.lock().pool.of_sender(sender).next().map(|(transaction, _)| transaction.clone())
     }
 
-    /// See [`Pool::oldest_next`]. The transactions have been pending for at least `age`.
-    pub(crate) fn oldest_next(
+    /// See [`Pool::waiting_next`]. The transactions have been pending for at least `age`.
+    pub(crate) fn waiting_next(
         &self,
         age: Duration,
-        count: usize,
         wanted: impl Fn(&PooledTransaction, Account) -> bool,
     ) -> Vec<Arc<PooledTransaction>> {
         let arrived_by = self.started.elapsed().saturating_sub(age);
-        self.held.lock().pool.oldest_next(arrived_by, count, wanted)
+        self.held.lock().pool.waiting_next(arrived_by, wanted)
     }
 
     /// Size of the pool.

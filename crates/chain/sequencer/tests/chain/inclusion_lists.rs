@@ -147,7 +147,7 @@ async fn honest_blocks_get_no_objection(seed: u64) -> [usize; 2] {
             _ => random_transaction(random, sender, nonce),
         };
         if step == 12 {
-            let forced = queue_of([(Address::ZERO, &random_transaction(random, sender, 0))], now());
+            let forced = queue_of([(Address::ZERO, &raw)], now());
             join_all([&proposer, &first, &second].map(|it| final_on(&it.node, &forced))).await;
         }
         if step % 4 == 2 {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ande_client::wait::wait_until;
-use ande_testkit::{Plan, TestCluster, json_in};
+use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::json;
 
@@ -72,7 +72,7 @@ async fn a_censor_loses_its_window_and_the_commands_name_it() -> Result<()> {
         let consensus = cluster.cluster().contracts().consensus;
         let list =
             format!("validator list --node {l2} --consensus {consensus} --l1-rpc {l1} --json");
-        let list = json_in(&ande(list).await?)?;
+        let list: serde_json::Value = serde_json::from_str(&ande(list).await?)?;
         for validator in list.as_array().wrap_err("no list")? {
             let has_objections = validator["objections"].as_u64().wrap_err("no count")? > 0;
             ensure!(has_objections == (validator["id"] == censor.id()), "{list}");

@@ -16,15 +16,11 @@ use ande_txpool::PooledTransaction;
 
 /// The time in which a list must reach a proposer.
 const DELIVERY_TIME: Duration = Duration::from_secs(1);
-
-/// What the last block means for an entry.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Standing {
-    /// The block has omitted the entry without an excuse.
-    Omitted,
-    /// The block has omitted the entry with an excuse.
-    Excused,
-}
+/// Half of a list is for small transactions, so that two large ones cannot crowd them out.
+const SMALL_ENTRIES: usize = InclusionList::MAX_ENTRIES / 2;
+const LARGE_BYTES: usize = InclusionList::MAX_ENTRY_BYTES / 2;
+/// The size of the largest small transaction.
+const SMALL_BYTES: usize = LARGE_BYTES / SMALL_ENTRIES;
 
 #[derive(Debug)]
 struct Entry {
@@ -68,35 +64,33 @@ impl OwnList {
         }
     }
 
-    /// Follows the block at `height`. An entry stays while it has a `standing`, unless one of the
-    /// `new` transactions replaces it. Those must be in order of age. If the list is too long, the
-    /// excused entries leave first, and then the youngest.
+    /// Follows the block at `height`. Keeps the entries that are still `omitted` and that none of the
+    /// `new` transactions replaces. Adds as many of those as fit, in their order.
     pub(super) fn follow(
         &mut self,
         height: Height,
-        standing: impl Fn(&PooledTransaction) -> Option<Standing>,
+        omitted: impl Fn(&PooledTransaction) -> bool,
         new: Vec<Arc<PooledTransaction>>,
     ) {
-        if !new.is_empty() {
+        let replaced: AddressSet = new.iter().map(|it| it.sender()).collect();
+        self.entries
+            .retain(|it| !replaced.contains(&it.transaction.sender()) && omitted(&it.transaction));
+        let (mut small, mut large_bytes) = (0, 0);
+        // A transaction that does not fit also blocks the later ones of its half, or it could wait forever.
+        let mut fits = |transaction: &PooledTransaction| {
+            if transaction.size() <= SMALL_BYTES {
+                small += 1;
+                small <= SMALL_ENTRIES
+            } else {
+                large_bytes += transaction.size();
+                large_bytes <= LARGE_BYTES
+            }
+        };
+        self.entries.retain(|it| fits(&it.transaction));
+        for transaction in new.into_iter().filter(|it| fits(it)) {
+            self.entries.push(Entry { transaction, sent: HashMap::new(), omitted_by: Vec::new() });
             self.version = height;
         }
-        let replaced: AddressSet = new.iter().map(|it| it.sender()).collect();
-        let old = self.entries.drain(..).filter(|it| !replaced.contains(&it.transaction.sender()));
-        let new = new.into_iter().map(|transaction| Entry {
-            transaction,
-            sent: HashMap::new(),
-            omitted_by: Vec::new(),
-        });
-        let ranked = old.chain(new).filter_map(|it| Some((standing(&it.transaction)?, it)));
-        let mut ranked = Vec::from_iter(ranked);
-        ranked.sort_by_key(|(standing, _)| *standing);
-        let mut bytes = 0;
-        // Smaller entries must not overtake a large one, or it could wait forever.
-        let fitting = ranked.into_iter().map(|(_, entry)| entry).take_while(|entry| {
-            bytes += entry.transaction.size();
-            bytes <= InclusionList::MAX_ENTRY_BYTES
-        });
-        self.entries = fitting.take(InclusionList::MAX_ENTRIES).collect();
     }
 
     /// Names the members that should have the list. Any other member forgets it soon, so no entry
@@ -163,7 +157,7 @@ mod tests {
     use alloy_primitives::Address;
 
     use super::*;
-    use crate::network::test_support::{transaction, with_tip};
+    use crate::network::test_support::{transaction, with_data, with_tip};
 
     fn members(ids: impl IntoIterator<Item = u8>) -> Vec<Member> {
         let member = |id| Member { signer: Address::repeat_byte(id), weight: 1, id: u32::from(id) };
@@ -176,7 +170,7 @@ mod tests {
 
     fn listing(new: Vec<Arc<PooledTransaction>>) -> OwnList {
         let mut list = OwnList::default();
-        list.follow(Height(1), |_| Some(Standing::Omitted), new);
+        list.follow(Height(1), |_| true, new);
         list
     }
 
@@ -204,26 +198,28 @@ mod tests {
     }
 
     #[test]
-    fn a_full_list_keeps_its_oldest_entries_unless_they_are_excused() {
-        let mut list = listing(of_senders(0..64));
-        list.follow(Height(2), |_| Some(Standing::Omitted), of_senders([64]));
-        assert_eq!(senders(&list), Vec::from_iter(0..64));
-        let standing = |it: &PooledTransaction| match it.sender()[19] {
-            0 => None,
-            1 | 2 => Some(Standing::Excused),
-            _ => Some(Standing::Omitted),
-        };
-        list.follow(Height(3), standing, of_senders([64, 65]));
-        assert_eq!(senders(&list), Vec::from_iter((3..66).chain([1])));
+    fn a_full_list_keeps_its_oldest_entries_and_its_version() {
+        let mut list = listing(of_senders(0..40));
+        list.follow(Height(2), |_| true, of_senders(32..40));
+        assert_eq!((senders(&list), list.version), (Vec::from_iter(0..32), Height(1)));
+        list.follow(Height(3), |it| it.sender()[19] > 1, of_senders(32..40));
+        assert_eq!(senders(&list), Vec::from_iter(2..34));
+    }
+
+    #[test]
+    fn large_transactions_wait_in_order_and_leave_the_small_ones_their_space() {
+        let sized = |(sender, bytes)| Arc::new(with_data(sender, bytes));
+        let list = listing([(1, 20_000), (2, 20_000), (3, 2_000), (4, 900)].map(sized).into());
+        assert_eq!(senders(&list), [1, 4]);
     }
 
     #[test]
     fn a_replacement_is_a_new_entry_of_a_new_version() {
         let (mut list, now) = (listing(of_senders([1])), Instant::now());
         let replacement = Arc::new(with_tip(1, 0, 5));
-        list.follow(Height(2), |_| Some(Standing::Omitted), Vec::new());
+        list.follow(Height(2), |_| true, Vec::new());
         assert_eq!(list.send(now).unwrap().0.version, Height(1));
-        list.follow(Height(3), |_| Some(Standing::Omitted), vec![replacement.clone()]);
+        list.follow(Height(3), |_| true, vec![replacement.clone()]);
         assert_eq!(list.send(now).unwrap().0.version, Height(3));
         assert_eq!(list.hashes(), [replacement.hash()]);
     }

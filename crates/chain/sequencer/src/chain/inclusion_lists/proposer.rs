@@ -8,14 +8,16 @@ use std::{
 };
 
 use alloy_primitives::map::AddressMap;
-use alloy_rlp::Encodable as _;
 use ande_execution::Listed;
 use ande_net::peer::{InclusionList, PeerRefusal};
 use ande_primitives::{Height, NodeId, fees::ClosingSpace};
 use ande_txpool::{PooledTransaction, Space, is_set_code};
 
 use super::delivery::{ATTEMPT_INTERVAL, REFRESH_INTERVAL};
-use crate::chain::{Chain, frame::Frame, selection::is_censored};
+use crate::{
+    chain::{Chain, frame::Frame, selection::is_censored},
+    pool::RLP_LIST_HEADER,
+};
 
 /// The time for which a list counts after it last arrived.
 const LIFETIME: Duration = REFRESH_INTERVAL.saturating_mul(10);
@@ -29,7 +31,8 @@ pub(super) struct Received {
     /// When this version first arrived, and when it last did.
     first: Instant,
     last: Instant,
-    transactions: Vec<Arc<PooledTransaction>>,
+    /// The valid entries of the latest version that has been checked.
+    checked: (Height, Vec<Arc<PooledTransaction>>),
 }
 
 /// The listed transactions that a block owes, one for each sender.
@@ -71,19 +74,18 @@ impl Chain {
             let mut received = self.lists.received.lock();
             received.retain(|_, list| list.last.elapsed() < LIFETIME);
             match received.get_mut(&from) {
-                Some(known) if known.version >= version => {
+                Some(known) if known.version > version => return Ok(()),
+                Some(known) if known.version == version => {
                     known.last = now;
                     return Ok(());
                 }
                 Some(known) if known.first.elapsed() < MIN_INTERVAL => {
                     return Err(PeerRefusal::Unavailable("the list changes too often".into()));
                 }
-                // The previous entries count until the new ones are checked.
                 Some(known) => (known.version, known.first, known.last) = (version, now, now),
                 None => {
-                    let transactions = Vec::new();
-                    received
-                        .insert(from, Received { version, first: now, last: now, transactions });
+                    let checked = Default::default();
+                    received.insert(from, Received { version, first: now, last: now, checked });
                 }
             }
         }
@@ -92,8 +94,8 @@ impl Chain {
         let recovered = self.parts.pool.recover_exempt(raws.collect()).await;
         let recovered = recovered.map_err(PeerRefusal::Unavailable)?.into_iter().flatten();
         let mut received = self.lists.received.lock();
-        if let Some(known) = received.get_mut(&from).filter(|known| known.version == version) {
-            known.transactions = recovered.map(Arc::new).collect();
+        if let Some(known) = received.get_mut(&from).filter(|known| known.checked.0 <= version) {
+            known.checked = (version, recovered.map(Arc::new).collect());
         }
         Ok(())
     }
@@ -105,26 +107,23 @@ impl Chain {
     pub(in crate::chain) fn owed(&self, frame: &Frame) -> Owed {
         let Some(rules) = self.inclusion_rules(frame.rules) else { return Owed::default() };
         let (pool, quota) = (&self.parts.pool, rules.quota());
-        // The measured gas includes that of a closing call.
-        if frame.forced.gas >= quota.gas + ClosingSpace::PLAIN.gas {
+        // The measures of the forced transactions include a closing call and the header of their list.
+        let (forced, closing) = (&frame.forced, ClosingSpace::PLAIN);
+        if forced.gas >= quota.gas + closing.gas
+            || forced.bytes >= quota.bytes + closing.bytes + RLP_LIST_HEADER
+        {
             return Owed::default();
         }
         let mut entries: AddressMap<Vec<_>> = AddressMap::default();
         let received = self.lists.received.lock();
         let lists = received.values().filter(|list| list.last.elapsed() < LIFETIME);
-        for entry in lists.flat_map(|list| &list.transactions).filter(|it| !is_censored(it)) {
+        for entry in lists.flat_map(|list| &list.checked.1).filter(|it| !is_censored(it)) {
             entries.entry(entry.sender()).or_default().push(entry.clone());
         }
         drop(received);
-        // Forced transactions that leave no space for an entry exceed the quota of bytes.
-        let space = frame.rest_of(frame.rules.room).bytes;
         let best = entries.into_iter().filter_map(|(sender, entries)| {
             let account = pool.account(sender)?;
-            let tipped = |it: Arc<PooledTransaction>| {
-                let tip =
-                    rules.eligible_tip(&it, account).filter(|_| it.raw().length() <= space)?;
-                Some((tip, it))
-            };
+            let tipped = |it: Arc<PooledTransaction>| Some((rules.eligible_tip(&it, account)?, it));
             let listed = entries.into_iter().filter_map(tipped).max_by_key(|(tip, _)| *tip)?;
             let pooled = pool.next_of(sender).and_then(tipped).filter(|(tip, _)| *tip >= listed.0);
             Some((sender, pooled.unwrap_or(listed).1))

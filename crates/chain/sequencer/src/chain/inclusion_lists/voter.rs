@@ -6,13 +6,11 @@ use alloy_primitives::{B256, map::AddressSet};
 use alloy_rlp::Encodable as _;
 use ande_consensus_api::StartHeight;
 use ande_execution::{Effects, Payload};
-use ande_net::peer::InclusionList;
 use ande_primitives::{Block, Height, Member, Round};
 use ande_txpool::{InclusionRules, PooledTransaction, Space};
 use ande_util::{clock::now_ms, telemetry::ProposerLabels};
 use tracing::warn;
 
-use super::own_list::Standing;
 use crate::chain::{Chain, forced_entries::count_included, ordering::base_fee};
 
 /// The time for which a transaction must have been pending. Gossip needs less to reach the proposer.
@@ -39,21 +37,19 @@ impl Chain {
         if let Some((rules, start)) = self.next_rules(block).await
             && let Some(Usage { senders, excused }) = self.usage(block, effects, &rules).await
         {
-            let standing = |transaction: &PooledTransaction, sender| {
-                let tip = Some(rules.eligible_tip(transaction, sender)?);
-                Some(if tip > excused { Standing::Omitted } else { Standing::Excused })
-            };
+            let is_omitted = |it: &PooledTransaction, of| rules.eligible_tip(it, of) > excused;
             let mut own = own.lock();
             own.forget_abandoned(|hash| pool.get(hash).is_some());
-            let new = pool.oldest_next(MIN_AGE, InclusionList::MAX_ENTRIES, |it, sender| {
-                standing(it, sender) == Some(Standing::Omitted)
-                    && !senders.contains(&it.sender())
-                    && own.is_new(it.hash())
+            let new = pool.waiting_next(MIN_AGE, |it, sender| {
+                is_omitted(it, sender) && !senders.contains(&it.sender()) && own.is_new(it.hash())
             });
-            own.follow(height, |it| standing(it, pool.account(it.sender())?), new);
+            let stays = |it: &PooledTransaction| {
+                pool.account(it.sender()).is_some_and(|sender| is_omitted(it, sender))
+            };
+            own.follow(height, stays, new);
             own.address_to(next_proposers(&start));
         } else {
-            own.lock().follow(height, |_| None, Vec::new());
+            own.lock().follow(height, |_| false, Vec::new());
         }
         self.publish_list();
     }
