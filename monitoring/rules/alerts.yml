@@ -142,6 +142,15 @@ groups:
           summary: "consensus rounds time out, or leaders fail, again and again"
           description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. Proposals and votes arrive too late, or a proposer is offline, which costs a round in each of its windows."
           runbook: docs/runbooks/AndeRoundChurn.md
+      - alert: AndeCensorship
+        expr: "max by (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 or max(increase(ande_inclusion_abandoned_total[30m])) > 0"
+        for: 0s
+        labels:
+          severity: ticket
+        annotations:
+          summary: "proposers leave out transactions of inclusion lists"
+          description: "Several blocks of the validator in the label `proposer` have omitted a transaction of an [inclusion list](../explanation/inclusion.md). Without that label, proposers with more than a third of the stake have omitted one transaction, and the list no longer protects it."
+          runbook: docs/runbooks/AndeCensorship.md
       - alert: AndeEquivocation
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0"
         for: 0s

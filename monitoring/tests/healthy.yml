@@ -199,6 +199,14 @@ tests:
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x261'}
@@ -333,6 +341,7 @@ tests:
       - {eval_time: 5m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 5m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -372,6 +381,7 @@ tests:
       - {eval_time: 30m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 30m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -411,6 +421,7 @@ tests:
       - {eval_time: 65m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 65m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -631,6 +642,14 @@ tests:
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x261'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x261'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x261'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-1"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-2"}', values: '3x261'}
       - {series: 'ande_l1_endpoints_agreeing{job="sequencer",instance="node-3"}', values: '3x261'}
@@ -765,6 +784,7 @@ tests:
       - {eval_time: 11m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 11m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -804,6 +824,7 @@ tests:
       - {eval_time: 12m30s, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 12m30s, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -843,6 +864,7 @@ tests:
       - {eval_time: 13m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 13m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -882,6 +904,7 @@ tests:
       - {eval_time: 15m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 15m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -921,6 +944,7 @@ tests:
       - {eval_time: 20m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeRoundChurn, exp_alerts: []}
+      - {eval_time: 20m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}

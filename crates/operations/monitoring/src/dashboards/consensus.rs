@@ -124,7 +124,10 @@ pub(super) const DASHBOARD: Dashboard = Dashboard {
                 lines(
                     "Transactions on the inclusion list",
                     "none",
-                    &[q("ande_inclusion_listed{instance=~\"$instance\"}", "{{instance}}")],
+                    &[
+                        q("ande_inclusion_listed{instance=~\"$instance\"}", "{{instance}}"),
+                        q("max(increase(ande_inclusion_abandoned_total[10m]))", "abandoned"),
+                    ],
                 ),
                 states(
                     "Leader",
