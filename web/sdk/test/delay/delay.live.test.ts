@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { getL1Contract, sponsorAbi } from '@ande/sdk'
+import { getL1Contract, sequencerCoordinatorAbi, sponsorAbi } from '@ande/sdk'
 import {
   DelayProofError,
   forceWithProof,
@@ -14,6 +14,7 @@ import {
 } from '@ande/sdk/delay'
 import type { Acceptance, DelayProof } from '@ande/sdk/delay'
 import { type Hex, createClient, custom, keccak256, parseEther, parseEventLogs } from 'viem'
+import { decodeFunctionData, parseGwei, parseTransaction, toHex } from 'viem'
 import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { type User, newKey, sharedDevnet } from '../../../test-support/devnet.js'
 import { acceptanceDigest } from '../../src/delay/acceptance.js'
@@ -147,6 +148,26 @@ it("leaves a node's forged acceptances out of the proof", async () => {
     proof.acceptances,
   )
   expect(await reasonOf(withForgery(forged))).toBe('insufficient')
+})
+
+it("pays the queue's fee itself when the proof's gas would cost more", async () => {
+  const sent: Hex[] = []
+  // This L1 reports a base fee of 1 gwei, and keeps the transaction instead of sending it.
+  const request = async ({ method, params }: { method: string; params: unknown[] }) => {
+    if (method === 'eth_sendRawTransaction') return keccak256((sent[0] = params[0] as Hex))
+    const result = await l1.request({ method, params } as never)
+    const isBlock = method === 'eth_getBlockByNumber'
+    return isBlock ? { ...(result as object), baseFeePerGas: toHex(parseGwei('1')) } : result
+  }
+  const { account, chain } = victim.l1Wallet
+  const wallet = createClient({ account, chain, transport: custom({ request }) })
+  await forceWithProof(wallet, { sponsor, proof })
+  const { data, value } = parseTransaction(sent[0] ?? '0x')
+  expect(decodeFunctionData({ abi: sequencerCoordinatorAbi, data: data ?? '0x' })).toEqual({
+    functionName: 'enqueueForced',
+    args: [transaction],
+  })
+  expect(value).toBeGreaterThan(0n)
 })
 
 it("has the transaction included through L1, once and at the sponsor's expense", async () => {

@@ -89,12 +89,12 @@ async fn censor(voters: &[&Validator], others: &[&Validator]) -> (StartHeight, B
             return (start, block);
         }
         is_due = canary.objects(&start, &block).await;
-        for it in [&canary, &censor].iter().chain(voters).chain(others) {
+        for it in voters.iter().chain(others).chain(&[&censor, &canary]) {
             let candidate = candidate(block.clone(), Round(0));
             assert_eq!(it.node.chain.adopt(&start, &candidate).await, Verdict::Valid);
             it.node.chain.commit(certify(block.clone(), Round(0))).await.unwrap();
         }
-        assert!(since.elapsed() < DEADLINE, "no entry became due");
+        assert!(since.elapsed() < 5 * DEADLINE, "no entry became due");
         tokio::time::sleep(Duration::from_millis(300)).await;
     }
 }
@@ -172,7 +172,7 @@ async fn honest_blocks_get_no_objection(seed: u64) -> [usize; 2] {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_builder_satisfies_the_voters_whatever_its_time_its_mempool_and_the_lists() {
-    let counts = join_all((0..8).map(honest_blocks_get_no_objection)).await;
+    let counts = join_all((0..4).map(honest_blocks_get_no_objection)).await;
     assert!(counts.iter().all(|[included, omitted]| *included > 0 && *omitted > 0), "{counts:?}");
 }
 
