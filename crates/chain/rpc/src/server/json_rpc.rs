@@ -86,7 +86,8 @@ pub(super) fn json_rpc(
         let socket = request.extensions().get::<Unsent>().filter(|_| !is_post).cloned();
         let (builder, methods, stop, all) =
             (builder.clone(), methods.clone(), stop.clone(), all.clone());
-        async move {
+        // The future has several kilobytes, which each layer around it would copy.
+        Box::pin(async move {
             let Some(client) = request.extensions_mut().remove::<Client>() else {
                 return Ok(StatusCode::INTERNAL_SERVER_ERROR.into_response());
             };
@@ -107,7 +108,7 @@ pub(super) fn json_rpc(
                 request.extensions_mut().insert(MessageLease::Handshake(client));
                 answer(service, request).await
             })
-        }
+        })
     });
     Ok((rpc, handle))
 }

@@ -8,14 +8,15 @@ use ande_util::telemetry::PeerLabels;
 use axum::{
     Router,
     extract::{Request, State},
-    http::HeaderName,
+    http::{HeaderName, header::ORIGIN},
     middleware::{Next, from_fn_with_state},
     response::Response,
     routing::get,
 };
+use futures::future::Either;
 use tokio::{net::TcpListener, runtime::Handle};
 use tokio_util::sync::CancellationToken;
-use tower::ServiceBuilder;
+use tower::{Layer as _, ServiceExt as _, service_fn};
 use tower_http::cors::{Any, CorsLayer};
 
 use super::{
@@ -62,7 +63,17 @@ pub fn serve_public(
         .layer(timeout(&limits))
         .layer(cors.clone())
         .merge(peer.layer(from_fn_with_state(context.clone(), around_peer_request)));
-    let rpc = ServiceBuilder::new().layer(cors).layer(timeout(&limits)).service(rpc);
+    let rpc = timeout(&limits).layer(rpc);
+    // Only browsers send an origin, and need the headers that take a twentieth of a short call's time.
+    let services = Arc::new((cors.layer(rpc.clone()), rpc));
+    let rpc = service_fn(move |request: Request| {
+        let (for_browsers, for_others) = &*services;
+        if request.headers().contains_key(ORIGIN) {
+            Either::Left(Box::pin(for_browsers.clone().oneshot(request)))
+        } else {
+            Either::Right(for_others.clone().oneshot(request))
+        }
+    });
     let front = Front { rpc, routes, clients, context, has_shared_connections: false.into() };
     Ok(serve(listeners, front, sessions, limits.connections, open, shutdown))
 }

@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use ande_primitives::fees::FUND;
 use eyre::{Result, ensure};
 use memchr::memmem;
 use serde_json::{Value, json};
@@ -56,6 +57,9 @@ pub(super) async fn count_logs(
     for number in blocks.map(|number| format!("{number:#x}")) {
         let filter = json!([{ "fromBlock": number, "toBlock": number }]);
         logs += send(&mut connection, &request("eth_getLogs", &filter)).await?;
+        // The closing call of a chain with fees is no part of the load.
+        let of_fund = json!([{ "fromBlock": number, "toBlock": number, "address": FUND }]);
+        logs -= send(&mut connection, &request("eth_getLogs", &of_fund)).await?;
     }
     Ok(logs)
 }
