@@ -142,15 +142,6 @@ groups:
           summary: "consensus rounds time out, or leaders fail, again and again"
           description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. Proposals and votes arrive too late, or a proposer is offline, which costs a round in each of its windows."
           runbook: docs/runbooks/AndeRoundChurn.md
-      - alert: AndeCensorship
-        expr: "max by (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 or max(increase(ande_inclusion_abandoned_total[30m])) > 0"
-        for: 0s
-        labels:
-          severity: ticket
-        annotations:
-          summary: "proposers leave out transactions of inclusion lists"
-          description: "Several blocks of the validator in the label `proposer` have omitted a transaction of an [inclusion list](../explanation/inclusion.md). Without that label, proposers with more than a third of the stake have omitted one transaction, and the list no longer protects it."
-          runbook: docs/runbooks/AndeCensorship.md
       - alert: AndeEquivocation
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0"
         for: 0s
@@ -179,13 +170,13 @@ groups:
           description: "The chain is advancing and the node follows it, but the node finds most proposed blocks invalid or cannot validate them in time. It looks healthy but does not count toward the quorum."
           runbook: docs/runbooks/AndeBlocksRefused.md
       - alert: AndeTransactionsStuck
-        expr: "(min_over_time(ande_evm_txpool_pending[5m]) > 0 and increase(ande_evm_transactions_total[5m]) == 0 and changes(ande_chain_block_height[5m]) > 0) or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9"
+        expr: "(min_over_time(ande_evm_txpool_pending[5m]) > 0 and increase(ande_evm_transactions_total[5m]) == 0 and changes(ande_chain_block_height[5m]) > 0) or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9 or max without (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 or increase(ande_inclusion_abandoned_total[30m]) > 0"
         for: 1m
         labels:
           severity: ticket
         annotations:
           summary: "blocks do not take the transactions in the mempool of {{ $labels.instance }}"
-          description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
+          description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions. The alert also fires on censorship: one proposer has repeatedly left out transactions of this node's [inclusion list](../explanation/inclusion.md), or more than a third of the stake has left out the same one."
           runbook: docs/runbooks/AndeTransactionsStuck.md
   - name: ande-forks
     rules:

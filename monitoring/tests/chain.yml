@@ -2152,517 +2152,6 @@ tests:
               summary: "consensus rounds time out, or leaders fail, again and again"
               description: "More than five rounds timed out in a minute, or more than five leaders were replaced during their turn in ten minutes. Proposals and votes arrive too late, or a proposer is offline, which costs a round in each of its windows."
               runbook: docs/runbooks/AndeRoundChurn.md
-  - name: AndeCensorship
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x20 2+1x180'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeCensorship
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-              proposer: "3"
-            exp_annotations:
-              summary: "proposers leave out transactions of inclusion lists"
-              description: "Several blocks of the validator in the label `proposer` have omitted a transaction of an [inclusion list](../explanation/inclusion.md). Without that label, proposers with more than a third of the stake have omitted one transaction, and the list no longer protects it."
-              runbook: docs/runbooks/AndeCensorship.md
-  - name: AndeCensorship
-    interval: 15s
-    input_series:
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
-      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
-      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
-      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
-      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
-      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
-      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x20 1x180'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
-      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
-      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
-      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
-      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
-      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
-      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
-      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
-      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
-      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
-      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
-      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
-      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
-      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
-      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
-      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
-    alert_rule_test:
-      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
-      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
-      - eval_time: 10m
-        alertname: AndeCensorship
-        exp_alerts:
-          - exp_labels:
-              severity: ticket
-            exp_annotations:
-              summary: "proposers leave out transactions of inclusion lists"
-              description: "Several blocks of the validator in the label `proposer` have omitted a transaction of an [inclusion list](../explanation/inclusion.md). Without that label, proposers with more than a third of the stake have omitted one transaction, and the list no longer protects it."
-              runbook: docs/runbooks/AndeCensorship.md
   - name: AndeEquivocation
     interval: 15s
     input_series:
@@ -3558,6 +3047,14 @@ tests:
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -3670,7 +3167,7 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "blocks do not take the transactions in the mempool of node-4"
-              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions. The alert also fires on censorship: one proposer has repeatedly left out transactions of this node's [inclusion list](../explanation/inclusion.md), or more than a third of the stake has left out the same one."
               runbook: docs/runbooks/AndeTransactionsStuck.md
   - name: AndeTransactionsStuck
     interval: 15s
@@ -3823,6 +3320,14 @@ tests:
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
       - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
       - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
@@ -3935,5 +3440,551 @@ tests:
               instance: "node-4"
             exp_annotations:
               summary: "blocks do not take the transactions in the mempool of node-4"
-              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions."
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions. The alert also fires on censorship: one proposer has repeatedly left out transactions of this node's [inclusion list](../explanation/inclusion.md), or more than a third of the stake has left out the same one."
+              runbook: docs/runbooks/AndeTransactionsStuck.md
+  - name: AndeTransactionsStuck
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-1"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-2"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-3"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-4"}', values: '0+50x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x20 2+1x180'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-4"}', values: '20000x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeTransactionsStuck
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "blocks do not take the transactions in the mempool of node-4"
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions. The alert also fires on censorship: one proposer has repeatedly left out transactions of this node's [inclusion list](../explanation/inclusion.md), or more than a third of the stake has left out the same one."
+              runbook: docs/runbooks/AndeTransactionsStuck.md
+  - name: AndeTransactionsStuck
+    interval: 15s
+    input_series:
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-1",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-2",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-3",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_disagrees{job="sequencer",instance="node-4",attester="0xA1"}', values: '0x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_threshold{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-1",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-2",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-3",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA1"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA2"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA3"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA4"}', values: '1x41'}
+      - {series: 'ande_bridge_attester_up{job="sequencer",instance="node-4",attester="0xA5"}', values: '1x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_mismatches_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_open_proposal{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-1"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-2"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-3"}', values: '200000x41'}
+      - {series: 'ande_bridge_record_age_seconds{job="sequencer",instance="node-4"}', values: '200000x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_strike_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_successor_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unreadable{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unrecorded_age_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_unverified_roots{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_bridge_verifier_change_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-1"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-2"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-3"}', values: '0+5x41'}
+      - {series: 'ande_chain_block_height{job="sequencer",instance="node-4"}', values: '0+5x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_chain_sync_lag_blocks{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-1"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-2"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-3"}', values: '4x41'}
+      - {series: 'ande_consensus_active_validators{job="sequencer",instance="node-4"}', values: '4x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_consensus_epoch{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_equivocations_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_fault_tolerance{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_halted{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_consensus_is_validator{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_paused{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_refusals_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_consensus_waiting_for_set{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_cutting_failed{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-1"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-2"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-3"}', values: '90x41'}
+      - {series: 'ande_da_interval_seconds{job="sequencer",instance="node-4"}', values: '90x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_da_waiting_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-1"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-2"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-3"}', values: '0+50x41'}
+      - {series: 'ande_evm_transactions_total{job="sequencer",instance="node-4"}', values: '0+50x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_evm_txpool_pending{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_failures_total{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_execution_client_up{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fees_active{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-1"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-2"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-3"}', values: '3000x41'}
+      - {series: 'ande_forced_due_in_seconds{job="sequencer",instance="node-4"}', values: '3000x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_fork_stop_timestamp_seconds{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_inclusion_abandoned_total{job="sequencer",instance="node-4"}', values: '0x20 1x180'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-1",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-2",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-3",proposer="3"}', values: '1x41'}
+      - {series: 'ande_inclusion_objections_total{job="sequencer",instance="node-4",proposer="3"}', values: '1x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_l1_endpoints{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-1"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-2"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-3"}', values: '100+1x41'}
+      - {series: 'ande_l1_final_block{job="sequencer",instance="node-4"}', values: '100+1x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'ande_l1_frozen_epoch{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-1"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-2"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-3"}', values: '1e18x41'}
+      - {series: 'ande_l1_signer_balance_wei{job="sequencer",instance="node-4"}', values: '1e18x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_up{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'ande_l1_view_age_seconds{job="sequencer",instance="node-4"}', values: '1x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-1"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-2"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-3"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_free_bytes{job="sequencer",instance="node-4"}', values: '80e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-1"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-2"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-3"}', values: '100e9x41'}
+      - {series: 'ande_node_disk_size_bytes{job="sequencer",instance="node-4"}', values: '100e9x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-1"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-2"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-3"}', values: '0+15x41'}
+      - {series: 'ande_node_time_seconds{job="sequencer",instance="node-4"}', values: '0+15x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-1"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-2"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-3"}', values: '3x41'}
+      - {series: 'ande_p2p_peers_count{job="sequencer",instance="node-4"}', values: '3x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_down{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-1"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-2"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-3"}', values: '0x41'}
+      - {series: 'ande_signer_standby{job="sequencer",instance="node-4"}', values: '0x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_read"}', values: '4x41'}
+      - {series: 'haproxy_backend_active_servers{job="haproxy",instance="lb",proxy="be_write"}', values: '4x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="2xx"}', values: '0+600x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="4xx"}', values: '0+1x41'}
+      - {series: 'haproxy_frontend_http_responses_total{job="haproxy",instance="lb",proxy="fe_rpc",code="5xx"}', values: '0x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-1"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-2"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-3"}', values: '20000x41'}
+      - {series: 'l2_admission_queue_capacity{job="sequencer",instance="node-4"}', values: '20000x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-1"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-2"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-3"}', values: '5x41'}
+      - {series: 'l2_batcher_queue_depth{job="sequencer",instance="node-4"}', values: '5x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-1"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-2"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-3"}', values: '0+15000x41'}
+      - {series: 'l2_uptime_ms{job="sequencer",instance="node-4"}', values: '0+15000x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-1",moniker="node-1"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-2",moniker="node-2"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-3",moniker="node-3"}', values: '0x41'}
+      - {series: 'malachitebft_core_consensus_node_safety_failure{job="sequencer",instance="node-4",moniker="node-4"}', values: '0x41'}
+      - {series: 'prometheus_rule_evaluation_failures_total{job="prometheus",instance="prometheus",rule_group="alerts.yml;ande-nodes"}', values: '0x41'}
+      - {series: 'up{job="haproxy",instance="lb"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-1"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-2"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-3"}', values: '1x41'}
+      - {series: 'up{job="sequencer",instance="node-4"}', values: '1x41'}
+    alert_rule_test:
+      - {eval_time: 10m, alertname: AndeNodeDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeExecutionClientDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeMonitoringBroken, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEngineHalted, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeClockSkew, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeDiskNearlyFull, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeQuorumLost, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeChainStalled, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeStuck, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeEquivocation, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeNodeIsolated, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBlocksRefused, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeStopsAtFork, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementDown, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSettlementNotFinal, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWaitingForSet, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeForcedLate, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchLag, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBatchesNotCut, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeSignerBalanceLow, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeForged, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeWithdrawalsWait, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeEndsSoon, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeBridgeChangePending, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeAttesterDisagrees, exp_alerts: []}
+      - {eval_time: 10m, alertname: AndeLbDown, exp_alerts: []}
+      - eval_time: 10m
+        alertname: AndeTransactionsStuck
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+              job: "sequencer"
+              instance: "node-4"
+            exp_annotations:
+              summary: "blocks do not take the transactions in the mempool of node-4"
+              description: "The chain produces empty blocks although this node's mempool has executable transactions, or the mempool is more than 90 % full. A full mempool evicts the cheapest transactions. The alert also fires on censorship: one proposer has repeatedly left out transactions of this node's [inclusion list](../explanation/inclusion.md), or more than a third of the stake has left out the same one."
               runbook: docs/runbooks/AndeTransactionsStuck.md

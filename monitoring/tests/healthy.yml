@@ -341,7 +341,6 @@ tests:
       - {eval_time: 5m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 5m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 5m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -381,7 +380,6 @@ tests:
       - {eval_time: 30m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 30m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 30m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -421,7 +419,6 @@ tests:
       - {eval_time: 65m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 65m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 65m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -784,7 +781,6 @@ tests:
       - {eval_time: 11m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 11m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 11m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -824,7 +820,6 @@ tests:
       - {eval_time: 12m30s, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 12m30s, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 12m30s, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -864,7 +859,6 @@ tests:
       - {eval_time: 13m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 13m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 13m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -904,7 +898,6 @@ tests:
       - {eval_time: 15m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 15m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 15m, alertname: AndeBlocksRefused, exp_alerts: []}
@@ -944,7 +937,6 @@ tests:
       - {eval_time: 20m, alertname: AndePaused, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeStuck, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeRoundChurn, exp_alerts: []}
-      - {eval_time: 20m, alertname: AndeCensorship, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeEquivocation, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeNodeIsolated, exp_alerts: []}
       - {eval_time: 20m, alertname: AndeBlocksRefused, exp_alerts: []}

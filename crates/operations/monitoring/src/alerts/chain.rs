@@ -247,53 +247,6 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
     },
     Alert {
-        name: "AndeCensorship",
-        severity: Ticket,
-        expr: "max by (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 \
-               or max(increase(ande_inclusion_abandoned_total[30m])) > 0",
-        hold: "0s",
-        summary: "proposers leave out transactions of inclusion lists",
-        meaning: "Several blocks of the validator in the label `proposer` have omitted a transaction \
-                  of an [inclusion list](../explanation/inclusion.md). Without that label, proposers \
-                  with more than a third of the stake have omitted one transaction, and the list no \
-                  longer protects it.",
-        look: &[
-            "grep 'inclusion list' $LOG | tail -n 10",
-            "curl -s $OPS/status | jq '.validators[] | {id, name, objections}'",
-        ],
-        act: &[
-            "Compare the counts with those of the other validators in `ande validator list`. If only \
-             this node objects, check that it can reach the proposer's registered endpoint.",
-            "If the proposer is yours, check that the others can reach `/peer/v1/inclusion` at its \
-             endpoint. It loses its windows until they can, and is then jailed.",
-            "If more than a third of the stake censors, the sender needs [forced \
-             inclusion](../developers/forced-inclusion.md).",
-        ],
-        hides: &[],
-        cases: &[
-            Case {
-                set: &[(
-                    "ande_inclusion_objections_total{job=\"sequencer\",instance=\"node-1\",proposer=\"3\"}",
-                    "1x20 2+1x180",
-                )],
-                down: &[],
-                at: "10m",
-                fires: &[&[("proposer", "3")]],
-                also: &[],
-            },
-            Case {
-                set: &[(
-                    "ande_inclusion_abandoned_total{job=\"sequencer\",instance=\"node-1\"}",
-                    "0x20 1x180",
-                )],
-                down: &[],
-                at: "10m",
-                fires: &[&[]],
-                also: &[],
-            },
-        ],
-    },
-    Alert {
         name: "AndeEquivocation",
         severity: Page,
         expr: "increase(ande_consensus_equivocations_total[10m]) > 0",
@@ -394,13 +347,19 @@ pub(super) const ALERTS: &[Alert] = &[
         expr: "(min_over_time(ande_evm_txpool_pending[5m]) > 0 \
                and increase(ande_evm_transactions_total[5m]) == 0 \
                and changes(ande_chain_block_height[5m]) > 0) \
-               or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9",
+               or l2_batcher_queue_depth / (l2_admission_queue_capacity > 0) > 0.9 \
+               or max without (proposer) (increase(ande_inclusion_objections_total[30m])) > 2 \
+               or increase(ande_inclusion_abandoned_total[30m]) > 0",
         hold: "1m",
         summary: "blocks do not take the transactions in the mempool of {{ $labels.instance }}",
         meaning: "The chain produces empty blocks although this node's mempool has executable \
                   transactions, or the mempool is more than 90 % full. A full mempool evicts the \
-                  cheapest transactions.",
+                  cheapest transactions. The alert also fires on censorship: one proposer has \
+                  repeatedly left out transactions of this node's [inclusion \
+                  list](../explanation/inclusion.md), or more than a third of the stake has left \
+                  out the same one.",
         look: &[
+            "curl -s $OPS/status | jq '.validators[] | {id, name, objections}'",
             "curl -s $OPS/status | jq .queue",
             "promtool query instant $PROM 'sum by (reason) (ande_pool_dropped_total)'",
             "promtool query instant $PROM 'increase(ande_gossip_dropped_total[5m])'",
@@ -408,6 +367,10 @@ pub(super) const ALERTS: &[Alert] = &[
             "promtool query instant $PROM 'ande_block_limit_bytes'",
         ],
         act: &[
+            "If there are objections, compare them with those of the other validators in `ande \
+             validator list`. The proposer censors, or its registered endpoint is unreachable. \
+             Against more than a third of the stake, a sender needs [forced \
+             inclusion](../developers/forced-inclusion.md).",
             "If blocks are full, demand exceeds the block capacity. Fees rise until demand falls.",
             "If `ande_block_limit_bytes` has fallen, search the log for \
              `limiting the size of the next blocks`, which means that CPUs or network links are \
@@ -440,6 +403,26 @@ pub(super) const ALERTS: &[Alert] = &[
                 set: &[(
                     "l2_batcher_queue_depth{job=\"sequencer\",instance=\"node-4\"}",
                     "19000x200",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_inclusion_objections_total{job=\"sequencer\",instance=\"node-4\",proposer=\"3\"}",
+                    "1x20 2+1x180",
+                )],
+                down: &[],
+                at: "10m",
+                fires: &[NODE_4],
+                also: &[],
+            },
+            Case {
+                set: &[(
+                    "ande_inclusion_abandoned_total{job=\"sequencer\",instance=\"node-4\"}",
+                    "0x20 1x180",
                 )],
                 down: &[],
                 at: "10m",
