@@ -61,7 +61,7 @@ impl Adjustable {
             },
             enforces_lists: changed
                 .get(Parameter::InclusionLists)
-                .map_or(self.enforces_lists, |value| value == 1),
+                .map_or(self.enforces_lists, |value| value != 0),
             ..self
         }
     }

@@ -116,7 +116,7 @@ impl ParameterValues {
         self.0[parameter as usize]
     }
 
-    /// Like [`get`](Self::get), for every parameter except `reserve`, whose range is wider.
+    /// Like [`get`](Self::get), for every parameter whose range fits into 64 bits.
     #[must_use]
     pub fn number(&self, parameter: Parameter) -> Option<u64> {
         self.get(parameter).and_then(|value| value.try_into().ok())

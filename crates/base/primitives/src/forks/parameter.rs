@@ -102,8 +102,8 @@ parameters! {
     BatchMaxBytes = "batchMaxBytes", Number, 80_000..=2_080_768;
     /// Where the data of batches is published.
     BatchData = "batchData", Place, 0..=DATA_PLACES.len() as u128 - 1;
-    /// 1 if validators prevote nil on a block that omits an entry of their inclusion lists, otherwise 0.
-    InclusionLists = "inclusionLists", Number, 0..=1;
+    /// Unless this is 0, validators prevote nil on a block that omits an entry of their inclusion lists.
+    InclusionLists = "inclusionLists", Number, 0..=u128::MAX;
 }
 
 impl Parameter {

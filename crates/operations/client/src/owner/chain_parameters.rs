@@ -154,7 +154,7 @@ impl<'a> ChainParameters<'a> {
                  Celestia needs the section [celestia]",
             );
         }
-        if named.get(Parameter::InclusionLists) == Some(1) {
+        if named.get(Parameter::InclusionLists) > Some(0) {
             note(
                 "a validator will lose its windows if the others cannot reach its endpoint, or if it \
                  filters transactions",
