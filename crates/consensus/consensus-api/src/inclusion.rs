@@ -1,4 +1,4 @@
-//! What a validator shows of its inclusion list.
+//! The view of its inclusion list that a validator reports to its peers.
 
 use std::collections::{BTreeMap, VecDeque};
 

@@ -28,7 +28,7 @@ const SENDERS: usize = 200;
 /// The highest tip in wei per gas. Senders stop following the floor there, or they would run out of ether.
 const MAX_TIP: u128 = 20_000_000_000;
 
-/// What half of the transactions of a phase do. The others are transfers.
+/// The attack that half of the transactions of a phase run. The others are transfers.
 #[derive(Clone, Copy)]
 enum Phase {
     /// They burn their gas at once, which overloads the gas limit and raises the floor.

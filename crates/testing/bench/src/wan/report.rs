@@ -82,7 +82,7 @@ pub(super) struct CensorRow {
     pub(super) abandoned: u64,
 }
 
-/// What honest validators did under hostile load.
+/// The measurements of honest validators under hostile load.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct HostileRow {
     pub(super) minutes: u64,
