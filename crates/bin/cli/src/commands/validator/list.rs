@@ -42,7 +42,7 @@ impl ListArgs {
         output.show(&all, |all| text(all))
     }
 
-    /// Returns the median of the other validators' counts by id, so that one node cannot invent any.
+    /// Returns the median of the other validators' counts by id.
     async fn objections(&self, chain: &ChainArgs) -> Result<BTreeMap<u32, u64>> {
         let mut counts = BTreeMap::<u32, Vec<u64>>::new();
         if self.nodes.are_named() || chain.node()?.is_some() {
