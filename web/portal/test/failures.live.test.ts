@@ -124,6 +124,7 @@ test.concurrent('the views show real values, and markup in names stays text', as
   const markup = '<img src=x><b>v</b>'
   const hex = (text: string) => stringToHex(text.padEnd(endpoint.length)).slice(2)
   site.editL1 = (response) => response.replaceAll(hex(endpoint), hex(markup))
+  site.editNode = (response) => response.replace(/"objections":\d+/, '"objections":12345')
 
   const page = await open('network')
   await button(page, 'Connect').click()
@@ -140,6 +141,7 @@ test.concurrent('the views show real values, and markup in names stays text', as
   await sees(page, markup)
   expect(await page.locator('main img, main b').count()).toBe(0)
   await page.getByRole('region', { name: 'Batches' }).waitFor()
+  await sees(page.getByRole('region', { name: 'Registered validators' }), '12,345')
   await inspect(page, 'network')
   for (const title of ['Stake', 'Proposer schedule', 'Batches', 'Fees']) {
     const card = page.getByRole('region', { name: title, exact: true })

@@ -23,22 +23,17 @@ export function ValidatorTable({ node }: { node: NodeStatus }): JSX.Element {
   const { l1, chain, canReadL1 } = usePortal()
   const polled = useL1Poll(() => readRegistry(l1, chain), [], INTERVAL_MS)
   const registry = polled.data
-  const objections = (id: number) => node.validators?.find((it) => it.id === id)?.objections ?? 0
   return (
     <Card title="Registered validators" aside={<small>Read from L1</small>}>
       {canReadL1 ? <Pending of={polled} /> : <L1Prompt />}
       {registry && (
         <Table
           caption="Registered validators"
-          columns={['Validator', 'Status', 'Stake', 'Owner', 'Endpoint']}
+          columns={['Validator', 'Status', 'Objections', 'Stake', 'Owner', 'Endpoint']}
           rows={registry.validators.map(({ id, status, stake, owner, endpoint }) => [
             id,
-            <>
-              <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>{' '}
-              {objections(id) > 0 && (
-                <Badge tone="warning">Objections from this node: {count(objections(id))}</Badge>
-              )}
-            </>,
+            <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>,
+            <Objections blocks={node.validators?.find((it) => it.id === id)?.objections} />,
             amount(stake, registry.unit),
             <Hex value={owner} />,
             // The validator chooses this text, so it is not a link.
@@ -46,6 +41,17 @@ export function ValidatorTable({ node }: { node: NodeStatus }): JSX.Element {
           ])}
         />
       )}
+      {registry && (
+        <small>
+          Objections are a validator's blocks that left out a transaction which the node of this
+          page required. Only a validator's node counts them, from its last start.
+        </small>
+      )}
     </Card>
   )
+}
+
+function Objections({ blocks }: { blocks: number | null | undefined }): JSX.Element {
+  if (!blocks) return <>{blocks ?? '–'}</>
+  return <Badge tone="warning">{count(blocks)}</Badge>
 }
