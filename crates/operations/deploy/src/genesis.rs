@@ -146,8 +146,17 @@ pub fn add_accounts(dir: &Path, accounts: &Value) -> Result<B256> {
 }
 
 /// Makes the validators of a new chain enforce their inclusion lists from its first block on.
-pub fn enforce_inclusion_lists(genesis: &mut Value) {
+pub(crate) fn enforce_inclusion_lists(genesis: &mut Value) {
     genesis["config"]["parameters"] = json!([{ "time": 0, Parameter::InclusionLists.name(): 1 }]);
+}
+
+/// Switches inclusion lists on in the genesis in `dir`, and returns the hash of block 0.
+pub fn enforce_inclusion_lists_in(dir: &Path) -> Result<B256> {
+    edit_genesis(dir, |text| {
+        let (mut genesis, _) = editable(text)?;
+        enforce_inclusion_lists(&mut genesis);
+        Ok(format!("{genesis:#}"))
+    })
 }
 
 /// Parses the genesis of a new chain, both as JSON that can be edited without loss and as a chain.

@@ -8,9 +8,7 @@ use ande_deploy::{
     DeployPlan,
     development::existing,
     fees::devnet_schedule,
-    genesis::{
-        Executor, add_accounts, edit_genesis, editable, enforce_inclusion_lists, write_genesis_of,
-    },
+    genesis::{Executor, add_accounts, enforce_inclusion_lists_in, write_genesis_of},
 };
 use eyre::{Context as _, Result, bail, ensure};
 
@@ -74,11 +72,7 @@ pub(super) async fn new_chain(
         deployment.genesis_hash = add_accounts(&config.dir, accounts)?;
     }
     if config.enforces_lists {
-        edit_genesis(&config.dir, |text| {
-            let (mut genesis, _) = editable(text)?;
-            enforce_inclusion_lists(&mut genesis);
-            Ok(format!("{genesis:#}"))
-        })?;
+        deployment.genesis_hash = enforce_inclusion_lists_in(&config.dir)?;
     }
     let bridge_on = (!attesters.is_empty()).then_some(config.l1_chain_id);
     if bridge_on.is_some() || config.fees.is_some() {

@@ -184,7 +184,7 @@ impl Options {
             gas_limit: if has_bridge { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
             fees,
             fee_schedule: None,
-            enforces_lists: false,
+            enforces_lists: mode == Mode::Contract && fees == Some(Fees::L1),
             accounts: None,
             block_time,
             rotation,
@@ -286,6 +286,17 @@ mod tests {
         for lacking in [["--fork", "prague"], ["--mode", "raft"], ["--executor", "none"]] {
             assert_eq!(chosen(&[&lacking[..], &["--fees", "l1"]].concat()), None);
         }
+    }
+
+    #[test]
+    fn a_new_chain_in_mode_contract_with_fees_enforces_inclusion_lists() {
+        let dir = tempfile::tempdir().unwrap();
+        let enforces = |words: &[&str]| {
+            let options = parse(&[&["--dir", dir.path().to_str().unwrap()], words].concat());
+            options.cluster().unwrap().enforces_lists
+        };
+        assert!(enforces(&[]));
+        assert!(!enforces(&["--fees", "free"]) && !enforces(&["--mode", "raft", "--settle"]));
     }
 
     #[test]

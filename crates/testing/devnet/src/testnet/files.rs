@@ -11,7 +11,7 @@ use std::{
 use alloy::primitives::B256;
 use ande_deploy::{
     fees::{Fees, testnet_schedule},
-    genesis::{read_genesis, write_public_genesis},
+    genesis::{enforce_inclusion_lists_in, read_genesis, write_public_genesis},
     nodes::{
         keys::NodeKeys,
         node_config::{CONFIG_FILE, ConfigFile, NodeSettings, attester_section},
@@ -130,6 +130,9 @@ pub fn init_testnet(dir: &Path, options: TestnetOptions, owner: Owner) -> Result
 /// Writes the genesis with the gate and the fee policy, and returns the hash of block 0.
 fn write_genesis(dir: &Path, fees: Option<Fees>) -> Result<B256> {
     write_public_genesis(dir)?;
+    if fees == Some(Fees::L1) {
+        enforce_inclusion_lists_in(dir)?;
+    }
     complete_genesis(dir, Some(L1_CHAIN_ID), fees, &testnet_schedule(local_surplus()?))
 }
 
