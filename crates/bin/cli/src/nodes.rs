@@ -36,6 +36,14 @@ impl NodeArgs {
         !self.nodes.is_empty()
     }
 
+    /// Whether `--node` or a configuration identifies a node.
+    ///
+    /// # Errors
+    /// The configuration cannot be loaded.
+    pub(crate) fn are_known(&self, chain: &ChainArgs) -> Result<bool> {
+        Ok(self.are_named() || chain.node()?.is_some())
+    }
+
     /// Queries all nodes concurrently. Keeps the responses for the configured chain, or else for
     /// the most common chain.
     ///

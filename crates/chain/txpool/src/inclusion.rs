@@ -88,6 +88,13 @@ impl Pool {
         self.accounts.account(address).ok().flatten()
     }
 
+    /// Whether any sender's next transaction arrived by the given time.
+    #[must_use]
+    pub fn has_waited(&self, arrived_by: Duration) -> bool {
+        let mut heads = self.by_sender.values().filter_map(|queue| queue.run().next());
+        heads.any(|entry| entry.since <= arrived_by)
+    }
+
     /// Returns the `wanted` transactions that are next for their senders and
     /// arrived by the given time, oldest first.
     #[must_use]

@@ -76,8 +76,8 @@ pub const REPLAY: [&str; 2] = ["replay-after-execute", "replay-after-commit"];
 /// * `execute-balance`: execution produces a wrong balance.
 /// * `sign-twice`: the validator equivocates.
 /// * `build-without-forced`: the proposer leaves out forced transactions.
-/// * `censor-senders`: the proposer leaves out the mempool transactions of senders whose address
-///   begins with `0xce`.
+/// * `censor-senders`: the validator neither proposes nor lists the mempool transactions of senders
+///   whose address begins with `0xce`.
 /// * `forced-as-messages`: the validator treats forced transactions as bridge messages and runs no
 ///   fraud watch.
 /// * `judge-lighter`: the validator votes against all proposers with less weight than its own.

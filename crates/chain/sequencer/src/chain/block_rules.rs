@@ -11,16 +11,19 @@ pub(super) struct BlockRules {
     pub(super) fork: Fork,
     /// The block space for forced and mempool transactions.
     pub(super) room: BlockRoom,
-    /// Whether a block with transactions ends with a closing call.
-    pub(super) has_fees: bool,
-    /// The lowest effective tip of a mempool transaction.
-    pub(super) floor: u128,
+    /// The lowest effective tip of a mempool transaction, if the chain has fees.
+    pub(super) floor: Option<u128>,
 }
 
 impl BlockRules {
+    /// Whether a block with transactions ends with a closing call.
+    pub(super) const fn has_fees(self) -> bool {
+        self.floor.is_some()
+    }
+
     /// Returns the mempool transactions of a block that begins with `forced` forced transactions.
     pub(super) fn of_mempool<T>(self, transactions: &[T], forced: usize) -> &[T] {
-        let end = transactions.len().saturating_sub(self.has_fees.into());
+        let end = transactions.len().saturating_sub(self.has_fees().into());
         transactions.get(forced..end).unwrap_or_default()
     }
 }
@@ -35,11 +38,11 @@ impl Chain {
         };
         let terms = self.parts.executor.terms(timestamp_ms).map_err(|error| with_causes(&error))?;
         let floor = terms.and_then(|terms| terms.floor);
-        let (mut room, has_fees) = (self.parts.pool.room_at(timestamp_ms), floor.is_some());
+        let mut room = self.parts.pool.room_at(timestamp_ms);
         room.gas = terms.map_or(room.gas, |terms| terms.gas);
-        if has_fees {
+        if floor.is_some() {
             room.bytes = room.bytes.saturating_sub(ClosingSpace::PLAIN.bytes);
         }
-        Ok(BlockRules { fork, room, has_fees, floor: floor.unwrap_or(0) })
+        Ok(BlockRules { fork, room, floor })
     }
 }

@@ -53,7 +53,7 @@ impl Chain {
     pub(super) async fn wait_for_report(&self) {
         let mut reports = self.parts.reports.clone();
         let is_due = reports.wait_for(|reports| self.due_report(reports).is_some()).await.is_ok();
-        if !is_due || !self.rules_at(now_ms()).is_ok_and(|rules| rules.has_fees) {
+        if !is_due || !self.rules_at(now_ms()).is_ok_and(|rules| rules.has_fees()) {
             std::future::pending::<()>().await;
         }
     }

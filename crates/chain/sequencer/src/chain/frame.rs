@@ -19,7 +19,7 @@ pub(super) struct Frame {
 impl Frame {
     /// Returns the size of the forced transactions and of the closing call.
     pub(super) fn bytes(&self) -> usize {
-        self.forced.bytes + if self.rules.has_fees { self.closing().bytes } else { 0 }
+        self.forced.bytes + if self.rules.has_fees() { self.closing().bytes } else { 0 }
     }
 
     /// Returns the gas for forced and mempool transactions together.
@@ -34,7 +34,7 @@ impl Frame {
     /// Whether the forced transactions leave block space for a report.
     pub(super) const fn fits_report(&self) -> bool {
         let (ClosingSpace { gas, bytes }, room) = (ClosingSpace::WITH_REPORT, self.rules.room);
-        self.rules.has_fees
+        self.rules.has_fees()
             && self.forced.gas + gas <= room.gas
             && self.forced.bytes + bytes <= room.bytes
     }

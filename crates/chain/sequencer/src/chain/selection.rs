@@ -138,7 +138,7 @@ impl Chain {
     }
 }
 
-/// Whether the fault `censor-senders` makes this proposer leave a transaction out.
+/// Whether the fault `censor-senders` makes this validator ignore a transaction.
 pub(super) fn is_censored(transaction: &PooledTransaction) -> bool {
     transaction.sender()[0] == 0xce && corrupts("censor-senders")
 }

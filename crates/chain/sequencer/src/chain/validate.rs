@@ -62,7 +62,7 @@ impl Chain {
         }
         let included = check_outcomes(tip.forced, header, &payload).map_err(Verdict::Invalid)?;
         if stage == Stage::Candidate
-            && rules.has_fees
+            && rules.has_fees()
             && let Some(ClosingCall { settlement: Some(settlement), .. }) = payload.closing_call()
         {
             check_payee(&settlement, header.proposer)?;

@@ -370,6 +370,11 @@ impl TransactionPool {
         self.held.lock().pool.waiting_next(arrived_by, wanted)
     }
 
+    /// Whether any sender's next transaction has been pending for this long.
+    pub(crate) fn has_waited(&self, age: Duration) -> bool {
+        self.held.lock().pool.has_waited(self.started.elapsed().saturating_sub(age))
+    }
+
     /// Size of the pool.
     #[must_use]
     pub fn status(&self) -> PoolStatus {

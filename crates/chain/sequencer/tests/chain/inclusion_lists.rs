@@ -147,7 +147,9 @@ async fn honest_blocks_get_no_objection(seed: u64) -> [usize; 2] {
             _ => random_transaction(random, sender, nonce),
         };
         if step == 12 {
-            let forced = queue_of([(Address::ZERO, &raw)], now());
+            // With every other seed the forced transaction is also a listed one.
+            let raw = if seed.is_multiple_of(2) { &raws[&first.listed()[0]] } else { &raw };
+            let forced = queue_of([(Address::ZERO, raw)], now());
             join_all([&proposer, &first, &second].map(|it| final_on(&it.node, &forced))).await;
         }
         if step % 4 == 2 {
@@ -199,6 +201,19 @@ async fn only_a_quota_of_equal_or_higher_tips_excuses_a_censor() {
         assert_eq!((view.objections[&1], view.omitted_by(keccak256(&victim))), (1, vec![1]));
         assert_eq!(voter.node.metrics.inclusion_abandoned.get(), 1, "the censor has all the stake");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_proposer_includes_the_latest_list_of_a_member_whatever_arrives_last() {
+    let proposer = Validator::start(enforcing).await;
+    let [late, latest] = [1, 2].map(|sender| wallet(sender).tip(0, 1));
+    for (version, raw) in [(2, &latest), (1, &late)] {
+        let transactions = TransactionList(vec![raw.clone()]);
+        let list = InclusionList { version: Height(version), transactions };
+        proposer.node.chain.receive_list(NodeId(B256::ZERO), list).await.unwrap();
+    }
+    let (_, block) = proposer.build(DEADLINE).await;
+    assert_eq!([late, latest].map(|it| block.transactions.contains(&it)), [false, true]);
 }
 
 #[tokio::test(flavor = "multi_thread")]

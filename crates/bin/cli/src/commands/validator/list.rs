@@ -45,7 +45,7 @@ impl ListArgs {
     /// Returns the median of the other validators' counts by id.
     async fn objections(&self, chain: &ChainArgs) -> Result<BTreeMap<u32, u64>> {
         let mut counts = BTreeMap::<u32, Vec<u64>>::new();
-        if self.nodes.are_named() || chain.node()?.is_some() {
+        if self.nodes.are_known(chain)? {
             let asked = self.nodes.ask_validators(chain).await?;
             for status in asked.iter().filter_map(|it| it.answer.as_ref().ok()) {
                 for other in status.validators.iter().flatten() {

@@ -53,7 +53,7 @@ impl ShowArgs {
     }
 
     async fn fees(&self, chain: &ChainArgs, signer: Address) -> Result<Option<ValidatorFees>> {
-        if !self.nodes.are_named() && chain.node()?.is_none() {
+        if !self.nodes.are_known(chain)? {
             return Ok(None);
         }
         let fees = ask_fees(&self.nodes.ask_validators(chain).await?).await?;

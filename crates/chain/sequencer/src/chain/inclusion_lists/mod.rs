@@ -44,8 +44,7 @@ impl Chain {
 
     /// Returns the rules of lists for a block on the tip, or `None` if the chain has no lists (IL1).
     fn inclusion_rules(&self, rules: BlockRules) -> Option<InclusionRules> {
-        let BlockRules { room, floor, fork, has_fees } = rules;
-        (has_fees && self.parts.membership.is_none())
-            .then(|| InclusionRules::new(room, self.parts.pool.base_fee(), floor, fork))
+        let floor = rules.floor.filter(|_| self.parts.membership.is_none())?;
+        Some(InclusionRules::new(rules.room, self.parts.pool.base_fee(), floor, rules.fork))
     }
 }

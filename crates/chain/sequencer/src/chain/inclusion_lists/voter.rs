@@ -11,7 +11,9 @@ use ande_txpool::{InclusionRules, PooledTransaction, Space};
 use ande_util::{clock::now_ms, telemetry::ProposerLabels};
 use tracing::warn;
 
-use crate::chain::{Chain, forced_entries::count_included, ordering::base_fee};
+use crate::chain::{
+    Chain, forced_entries::count_included, ordering::base_fee, selection::is_censored,
+};
 
 /// The time for which a transaction must have been pending. Gossip needs less to reach the proposer.
 const MIN_AGE: Duration = Duration::from_millis(500);
@@ -31,7 +33,7 @@ impl Chain {
     /// Updates the list after a block was committed (IL5).
     pub(in crate::chain) async fn update_list(&self, block: &Block, effects: &Effects) {
         let (pool, own, height) = (&self.parts.pool, &self.lists.own, block.height());
-        if pool.status().pending == 0 && self.lists.view.borrow().listed.is_empty() {
+        if !pool.has_waited(MIN_AGE) && self.lists.view.borrow().listed.is_empty() {
             return;
         }
         if let Some((rules, start)) = self.next_rules(block).await
@@ -41,7 +43,10 @@ impl Chain {
             let mut own = own.lock();
             own.forget_abandoned(|hash| pool.get(hash).is_some());
             let new = pool.waiting_next(MIN_AGE, |it, sender| {
-                is_omitted(it, sender) && !senders.contains(&it.sender()) && own.is_new(it.hash())
+                is_omitted(it, sender)
+                    && !senders.contains(&it.sender())
+                    && own.is_new(it.hash())
+                    && !is_censored(it)
             });
             let stays = |it: &PooledTransaction| {
                 pool.account(it.sender()).is_some_and(|sender| is_omitted(it, sender))
