@@ -14,7 +14,7 @@ use crate::{
 /// shorter test of the same feature that stands beside each.
 pub(crate) const CAMPAIGNS: [&str; 11] = [
     // censorship::a_censor_loses_its_window, and membership::downtime
-    "censorship::a_persistent_censor",
+    "censorship::persistent_censors",
     // bridge::documented
     "bridge::history::",
     // monitoring::machines, and promtool's test of every alert

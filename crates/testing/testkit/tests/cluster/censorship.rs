@@ -1,8 +1,11 @@
-//! Inclusion lists on a cluster in which one of four validators censors a sender.
+//! Inclusion lists on a cluster in which up to a third of the validators censor a sender.
 
 use std::time::Duration;
 
-use ande_client::wait::wait_until;
+use alloy::primitives::U256;
+use ande_client::{amount::wei, wait::wait_until};
+use ande_contracts::{AndeRewards, AndeToken};
+use ande_devnet::Account;
 use ande_testkit::{Plan, TestCluster};
 use eyre::{ContextCompat as _, Result, ensure};
 use serde_json::json;
@@ -15,15 +18,17 @@ use crate::{
 
 const CENSOR: usize = 1;
 const LIMIT: Duration = Duration::from_secs(120);
-/// The contract's status of a jailed validator.
-const JAILED: u8 = 2;
 
-async fn with_censor(rotation: u32, windows_per_epoch: u32) -> Result<TestCluster> {
+/// Starts the smallest set that tolerates the `censors`, which are positions of nodes.
+async fn with_censors(censors: &[usize], windows_per_epoch: u32) -> Result<TestCluster> {
     let fees = Some(json!([fees::entry(0, json!({ "idleIntervalMs": 0 }))]));
-    let plan = Plan { bridge: true, fees, enforces_lists: true, ..Plan::default() };
-    let mut cluster = TestCluster::start(Plan { rotation, windows_per_epoch, ..plan }).await?;
-    cluster.stop(CENSOR).await?;
-    cluster.processes().start_node_with(CENSOR, &censoring())?;
+    let plan = Plan { bridge: true, fees, enforces_lists: true, rotation: 25, ..Plan::default() };
+    let stakes = vec![1_000; 3 * censors.len() + 1];
+    let mut cluster = TestCluster::start(Plan { stakes, windows_per_epoch, ..plan }).await?;
+    for &censor in censors {
+        cluster.stop(censor).await?;
+        cluster.processes().start_node_with(censor, &censoring())?;
+    }
     cluster.wait_in_sync(LIMIT).await?;
     Ok(cluster)
 }
@@ -81,21 +86,42 @@ async fn a_censor_loses_its_window_and_the_commands_name_it() -> Result<()> {
         ensure!(cluster.counter(0, &series).await? > 0);
         Ok(())
     };
-    with_censor(25, 1_000).await?.observed(scenario).await
+    with_censors(&[CENSOR], 1_000).await?.observed(scenario).await
 }
 
 #[tokio::test]
-async fn a_persistent_censor_is_jailed() -> Result<()> {
+async fn persistent_censors_are_jailed_and_lose_their_rewards() -> Result<()> {
+    const CENSORS: [usize; 2] = [2, 5];
+    const PROGRAM: U256 = U256::ONE;
     let scenario = async |cluster: &mut TestCluster| {
-        let (consensus, id) = (cluster.consensus()?, cluster.node(CENSOR)?.id());
-        let is_jailed = async |_: &serde_json::Value| {
-            Ok(consensus.getValidator(id).call().await?.status == JAILED)
+        let (bank, consensus) = (Account::bank(&cluster.cluster().l1_url())?, cluster.consensus()?);
+        let rewards = AndeRewards::deploy(bank.provider().clone(), *consensus.address()).await?;
+        let token = AndeToken::new(cluster.cluster().contracts().token, bank.provider());
+        let approve = token.approve(*rewards.address(), U256::MAX);
+        bank.send("approve", approve.into_transaction_request()).await?;
+        let epoch = consensus.currentEpoch().call().await? + 1;
+        let fund = rewards.fundTimed(*token.address(), epoch, 1, wei(700).to(), U256::ONE);
+        bank.send("fund rewards", fund.into_transaction_request()).await?;
+
+        let jails = async || consensus.ValidatorJailed_filter().from_block(0).query().await;
+        let is_over = async |_: &serde_json::Value| {
+            let is_closed = consensus.currentEpoch().call().await? > epoch;
+            Ok(is_closed && jails().await?.len() >= CENSORS.len())
         };
-        send_until(cluster, 4 * LIMIT, is_jailed).await?;
-        let events = consensus.ValidatorJailed_filter().from_block(0).query().await?;
-        let [(jail, _)] = &events[..] else { eyre::bail!("others are jailed too: {events:?}") };
-        cluster.say(&format!("the censor missed {} of {} windows", jail.missed, jail.assigned));
+        send_until(cluster, 4 * LIMIT, is_over).await?;
+        let jails = jails().await?;
+        let ids = CENSORS.map(|index| cluster.cluster().nodes()[index].id());
+        for (place, member) in (0..).zip(consensus.getValidatorSet(epoch).call().await?) {
+            let earned = rewards.earned(PROGRAM, member.id, epoch, place).call().await?;
+            let jail = jails.iter().find(|(jail, _)| jail.id == member.id);
+            let missed = jail.map(|(jail, _)| (jail.missed, jail.assigned));
+            let outcome =
+                format!("validator {}: earned {earned}, jailed for {missed:?}", member.id);
+            let is_censor = ids.contains(&member.id);
+            ensure!(jail.is_some() == is_censor && earned.is_zero() == is_censor, "{outcome}");
+            cluster.say(&outcome);
+        }
         Ok(())
     };
-    with_censor(25, 8).await?.observed(scenario).await
+    with_censors(&CENSORS, 14).await?.observed(scenario).await
 }
