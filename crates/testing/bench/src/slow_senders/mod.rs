@@ -17,9 +17,9 @@ use alloy::primitives::{Address, Bytes, U128};
 use ande_client::rpc::Rpc;
 use ande_deploy::genesis::FUNDED_ACCOUNTS;
 use ande_devnet::{ClusterConfig, Mode};
-use eyre::{ContextCompat as _, Result, ensure};
+use eyre::{Result, ensure};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use self::{
     accounts::Accounts,
@@ -39,6 +39,8 @@ const BLOCK_GAS: u64 = 100_000_000;
 const FEW: usize = 8;
 /// The gas limit of a small slow transaction, which suffices for two KZG proofs.
 const SMALL_GAS: u64 = 126_000;
+/// The highest gas limit that an inclusion list admits. A block runs such entries beyond its time limit.
+const LISTED_GAS: u64 = MAX_GAS / 3;
 const WALLETS: usize = 124;
 /// The gas limits of a transfer and of a swap.
 const WALLET_GAS: [u64; 2] = [21_000, 200_000];
@@ -121,16 +123,17 @@ pub(crate) async fn run(
     options.print(&Table(rows))
 }
 
-/// Runs many small transactions of the slowest precompile, and then large ones of each precompile.
+/// Runs small and listed transactions of the slowest precompile, and then large ones of each precompile.
 async fn measure(target: &Target, time: Duration, say: &dyn Fn(&str)) -> Result<Vec<Row>> {
     let rpc = target.rpc()?;
     let calls = slowest_calls(&rpc, target.pids()[0]).await?;
     let idle_price = fee(&rpc, "eth_gasPrice").await?;
     // The backlog of many accounts needs longer to reach its steady state.
     let small = (&calls[0], SMALL_GAS, FUNDED_ACCOUNTS - WALLETS, 3 * time);
+    let listed = (&calls[0], LISTED_GAS, 3 * FEW, 3 * time);
     let large = calls.iter().map(|call| (call, MAX_GAS, FEW, time));
     let mut rows = Vec::new();
-    for (call, gas_limit, accounts, time) in std::iter::once(small).chain(large) {
+    for (call, gas_limit, accounts, time) in [small, listed].into_iter().chain(large) {
         say(&format!("{}: {accounts} accounts with {gas_limit} gas each", call.name));
         let senders = target.senders(WALLETS + accounts).await?;
         rows.push(phase(target, &senders, (call, gas_limit), time, idle_price).await?);
@@ -199,23 +202,11 @@ async fn phase(
         sent,
         included: latencies.len(),
         p99_ms,
-        lost_rounds: lost_rounds(&rpc, first_height).await?,
+        lost_rounds: target.lost_rounds(first_height).await?,
         mgas_per_second: gas_per_second / 1e6,
         ether_per_hour: gas_per_second * 3_600.0 * idle_price as f64 / 1e18,
         price_rise,
     })
-}
-
-/// Counts the rounds that certified no block, from a height on. The nodes' metric also counts rounds
-/// that one node began while the others certified the round before, which cost no proposer anything.
-async fn lost_rounds(rpc: &Rpc, first_height: u64) -> Result<u64> {
-    let mut lost = 0;
-    for height in first_height..=rpc.height().await? {
-        let params = json!([format!("{height:#x}")]);
-        let certificate: Value = rpc.call("ande_getCertificate", params).await?;
-        lost += certificate["vote"]["round"].as_u64().wrap_err("the certificate has no round")?;
-    }
-    Ok(lost)
 }
 
 async fn fee(rpc: &Rpc, method: &str) -> Result<u128> {

@@ -111,15 +111,19 @@ pub(crate) async fn start(
 /// # Errors
 /// The node exits or does not respond in time.
 pub(crate) async fn start_alone(cluster: &mut Cluster, env: &[(&str, &str)]) -> Result<Duration> {
-    let env: Vec<_> = env.iter().map(|(name, value)| ((*name).into(), (*value).into())).collect();
     let (rpc, start) = (cluster.nodes()[0].rpc()?, Instant::now());
-    cluster.start_node_with(0, &env)?;
+    cluster.start_node_with(0, &Vec::from_iter(variables(env)))?;
     while rpc.height().await.is_err() {
         cluster.check_alive()?;
         ensure!(start.elapsed() < RESTART_TIMEOUT, "the node did not start in {RESTART_TIMEOUT:?}");
         tokio::time::sleep(RESTART_POLL).await;
     }
     Ok(start.elapsed())
+}
+
+/// Converts constants to the environment variables of a node.
+pub(crate) fn variables(env: &[(&str, &str)]) -> impl Iterator<Item = (String, String)> {
+    env.iter().map(|(name, value)| ((*name).into(), (*value).into()))
 }
 
 /// Adds the fee rules and the inclusion lists of a new network. Fees need a bridge, and so one attester.
@@ -170,11 +174,7 @@ pub(crate) fn config(
             l1_poll_interval: Duration::from_millis(250),
             drain: Duration::ZERO,
             propose_timeout: Some(Duration::from_secs(3)),
-            env: env
-                .iter()
-                .map(|(name, value)| ((*name).into(), (*value).into()))
-                .chain(options.node_env())
-                .collect(),
+            env: variables(env).chain(options.node_env()).collect(),
             ..NodeSettings::local()
         },
         load_balancer: false,

@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use ande_client::wait::wait_until;
 use ande_devnet::Observation;
 use eyre::{ContextCompat as _, Result};
+use serde_json::{Value, json};
 
 use super::Target;
 use crate::{disk::Disk, process::Usage, steps::metrics_pages};
@@ -19,6 +20,18 @@ impl Target {
     pub(crate) async fn metric(&self, name: &str) -> Result<Option<u64>> {
         let pages = metrics_pages(&self.ops_urls()).await?;
         Ok(pages.iter().filter_map(|page| ande_util::telemetry::sample(page, name)).max())
+    }
+
+    /// Counts the rounds that certified no block, from a height on. The nodes' metric also counts rounds
+    /// that one node began while the others certified the round before, which cost no proposer anything.
+    pub(crate) async fn lost_rounds(&self, first_height: u64) -> Result<u64> {
+        let (rpc, mut lost) = (self.rpc()?, 0);
+        for height in first_height..=rpc.height().await? {
+            let params = json!([format!("{height:#x}")]);
+            let certificate: Value = rpc.call("ande_getCertificate", params).await?;
+            lost += certificate["vote"]["round"].as_u64().wrap_err("a certificate has no round")?;
+        }
+        Ok(lost)
     }
 
     /// Waits until the target has finished its background work, and returns the CPU time of that work.

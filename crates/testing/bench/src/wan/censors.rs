@@ -42,16 +42,12 @@ pub(super) async fn measure(network: &mut Network, count: usize) -> Result<Censo
     let sends = (0..).zip(&signed).map(|(index, it)| latency(network, start + PAUSE * index, it));
     let mut latencies = try_join_all(sends).await?;
     latencies.sort_unstable();
-    let mut lost_rounds = 0;
-    for height in first..=network.height().await? {
-        lost_rounds += network.block(height).await?.round;
-    }
     Ok(CensorRow {
         censors: count,
         has_lists: network.target.cluster()?.config().enforces_lists,
         p50_ms: percentile(&latencies, 0.5).as_millis(),
         worst_ms: latencies.last().map_or(0, Duration::as_millis),
-        lost_rounds,
+        lost_rounds: network.target.lost_rounds(first).await?,
         abandoned: abandoned().await?.unwrap_or(0).saturating_sub(abandoned_before),
     })
 }

@@ -1,9 +1,13 @@
 //! Counts the objections among honest validators, while senders and restarts try to provoke them.
 //!
-//! Every half minute the load changes its kind and a validator is killed. Senders always reuse the nonce
-//! of their last certified transaction, so they replace their own transactions, differently on each node.
+//! Every half minute the load changes its kind, and a validator is killed under that load. Senders always
+//! reuse the nonce of their last certified transaction, so they replace their own transactions, differently
+//! on each node.
 
-use std::time::{Duration, Instant};
+use std::{
+    fs,
+    time::{Duration, Instant},
+};
 
 use alloy::{
     consensus::TxEip1559,
@@ -11,9 +15,8 @@ use alloy::{
 };
 use ande_client::rpc::Rpc;
 use ande_deploy::genesis::{L2_CHAIN_ID, account_key};
-use ande_util::telemetry::sample;
 use eyre::Result;
-use futures::future::join_all;
+use futures::future::{join, join_all};
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::json;
 
@@ -24,6 +27,9 @@ use crate::steps::metrics_pages;
 pub(super) const SETTINGS: [(&str, &str); 1] = [("ANDE_BATCHER__MAX_UNPOSTED_BYTES", "1048576")];
 const PHASE: Duration = Duration::from_secs(30);
 const PAUSE: Duration = Duration::from_millis(50);
+/// The L1 block times in seconds: the usual one of the benchmarks, and Ethereum's while the data arrives.
+const FAST_L1: u64 = 1;
+const SLOW_L1: u64 = 12;
 const SENDERS: usize = 200;
 /// The highest tip in wei per gas. Senders stop following the floor there, or they would run out of ether.
 const MAX_TIP: u128 = 20_000_000_000;
@@ -44,40 +50,57 @@ enum Phase {
 const PHASES: [Phase; 6] =
     [Phase::Gas, Phase::Calm, Phase::Time, Phase::Calm, Phase::Data, Phase::Calm];
 
-pub(super) async fn measure(network: &mut Network, duration: Duration) -> Result<HostileRow> {
+pub(super) async fn measure(
+    network: &mut Network,
+    duration: Duration,
+    say: &dyn Fn(&str),
+) -> Result<HostileRow> {
     let (mut random, mut row) = (StdRng::seed_from_u64(0), HostileRow::default());
     let (first, start) = (network.height().await? + 1, Instant::now());
     let urls = network.target.endpoints()?.into_iter().map(|it| format!("http://{it}"));
     let rpcs = urls.map(|url| Rpc::new(url, PHASE)).collect::<Result<Vec<_>>>()?;
+    let l1 = Rpc::new(network.target.cluster()?.l1_url(), PHASE)?;
     for phase in PHASES.into_iter().cycle().take_while(|_| start.elapsed() < duration) {
-        let begun = Instant::now();
+        let l1_seconds = if matches!(phase, Phase::Data) { SLOW_L1 } else { FAST_L1 };
+        l1.call::<()>("evm_setIntervalMining", json!([l1_seconds])).await?;
+        // The first node reports the blocks, so it keeps running.
+        let victim = random.random_range(1..rpcs.len());
+        let (begun, kill_after) = (Instant::now(), random.random_range(Duration::ZERO..PHASE));
         let sends = (0..).map(|index| PAUSE * index).take_while(|offset| *offset < PHASE);
         let sends = sends.map(|offset| {
             let (rpc, seed) = (&rpcs[random.random_range(0..rpcs.len())], random.random());
             send(rpc, begun + offset, phase, StdRng::seed_from_u64(seed))
         });
-        row.accepted += join_all(sends).await.iter().flatten().count();
-        let floor =
-            network.target.rpc()?.call::<U128>("eth_maxPriorityFeePerGas", json!([])).await?;
-        row.highest_tip = row.highest_tip.max(floor.to());
-        let pages = metrics_pages(&network.target.ops_urls()).await?;
-        let limits = pages.iter().filter_map(|page| sample(page, "ande_block_limit_bytes"));
-        row.smallest_block_limit =
-            limits.filter(|it| *it > 0).chain(row.smallest_block_limit).min();
-        // The first node reports the blocks. A restart resets the counters of the other one.
-        let victim = random.random_range(1..rpcs.len());
-        count(&pages[victim], &mut row);
-        network.target.cluster_mut()?.node_mut(victim)?.kill().await?;
-        network.target.cluster_mut()?.start_node(victim)?;
-        network.connected().await?;
-        row.restarts += 1;
+        let (sent, page) =
+            join(join_all(sends), restart(network, victim, begun + kill_after)).await;
+        count(&page?, &mut row);
+        (row.accepted, row.restarts) =
+            (row.accepted + sent.iter().flatten().count(), row.restarts + 1);
+        let tip = network.target.rpc()?.call::<U128>("eth_maxPriorityFeePerGas", json!([])).await?;
+        row.highest_tip = row.highest_tip.max(tip.to());
+        say(&format!("{} s: {} objections so far", start.elapsed().as_secs(), row.objections));
     }
     metrics_pages(&network.target.ops_urls()).await?.iter().for_each(|page| count(page, &mut row));
-    for height in first..=network.height().await? {
-        (row.blocks, row.lost_rounds) =
-            (row.blocks + 1, row.lost_rounds + network.block(height).await?.round);
+    for node in network.target.cluster()?.nodes() {
+        let log = fs::read_to_string(node.dir().join("node.log"))?;
+        row.throttled += log.matches("so DA throttling shrinks blocks").count();
     }
-    Ok(HostileRow { minutes: start.elapsed().as_secs() / 60, ..row })
+    Ok(HostileRow {
+        minutes: start.elapsed().as_secs() / 60,
+        blocks: network.height().await? + 1 - first,
+        lost_rounds: network.target.lost_rounds(first).await?,
+        ..row
+    })
+}
+
+/// Kills a node and starts it again. Returns its last metrics, because the restart resets them.
+async fn restart(network: &mut Network, index: usize, due: Instant) -> Result<String> {
+    tokio::time::sleep_until(due.into()).await;
+    let page = metrics_pages(&network.target.ops_urls()[index..=index]).await?.concat();
+    network.target.cluster_mut()?.node_mut(index)?.kill().await?;
+    network.target.cluster_mut()?.start_node(index)?;
+    network.connected().await?;
+    Ok(page)
 }
 
 /// Adds the counters of one node.

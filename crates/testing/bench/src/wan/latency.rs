@@ -111,7 +111,7 @@ impl<'a> Run<'a> {
             sent_kb: self.bytes as f64 / 1e3 / shares,
             cpu_ms: self.cpu.as_secs_f64() * 1e3 / shares,
             blocks: blocks.len(),
-            lost_rounds: blocks.iter().map(|block| block.round).sum(),
+            lost_rounds: self.network.target.lost_rounds(self.base + 1).await?,
         })
     }
 }

@@ -41,7 +41,10 @@ use self::{
     report::{FaultRow, Figures, Report, Row, SimplexRow},
     simplex::Simplex,
 };
-use crate::{options::Options, target::NODE_LIMITS};
+use crate::{
+    options::Options,
+    target::{NODE_LIMITS, variables},
+};
 
 /// The timeout of every wait.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -162,10 +165,11 @@ impl Benchmark<'_> {
         let Options { wan, .. } = self.options;
         (self.say)(&format!("hostile senders and restarts for {} minutes", wan.hostile_minutes));
         let (links, dir) = (Links::world().with(&wan.links), dir.join("hostile"));
-        let throttled = |config: &mut ClusterConfig| add_env(config, &hostile::SETTINGS);
+        let throttled =
+            |config: &mut ClusterConfig| config.nodes.env.extend(variables(&hostile::SETTINGS));
         let mut network = Network::start(self.options, &dir, emulator, links, throttled).await?;
         let duration = Duration::from_mins(wan.hostile_minutes.into());
-        self.report.hostile = Some(hostile::measure(&mut network, duration).await?);
+        self.report.hostile = Some(hostile::measure(&mut network, duration, self.say).await?);
         network.target.stop().await
     }
 
@@ -177,7 +181,7 @@ impl Benchmark<'_> {
             let change = |config: &mut ClusterConfig| {
                 config.enforces_lists = has_lists;
                 // Without lists, the sender's backlog outgrows the default limit for one sender.
-                add_env(config, &NODE_LIMITS);
+                config.nodes.env.extend(variables(&NODE_LIMITS));
             };
             let mut network = Network::start(self.options, &dir, emulator, links, change).await?;
             for count in censors::COUNTS {
@@ -194,8 +198,4 @@ impl Benchmark<'_> {
         (self.say)(&row.to_string());
         self.report.loads.push(row);
     }
-}
-
-fn add_env(config: &mut ClusterConfig, env: &[(&str, &str)]) {
-    config.nodes.env.extend(env.iter().map(|(name, value)| ((*name).into(), (*value).into())));
 }

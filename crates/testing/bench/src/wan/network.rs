@@ -29,7 +29,6 @@ pub(super) struct Certified {
     /// The index of the proposer's node.
     pub(super) proposer: usize,
     pub(super) timestamp_ms: u64,
-    pub(super) round: u32,
     pub(super) bytes: u64,
 }
 
@@ -105,25 +104,19 @@ impl Network {
             timestamp_ms: u64,
         }
         #[derive(Deserialize)]
-        struct Vote {
-            round: u32,
-        }
-        #[derive(Deserialize)]
         struct Certificate {
             header: Header,
-            vote: Vote,
         }
         #[derive(Deserialize)]
         struct Block {
             size: Hex,
         }
         let (rpc, number) = (self.target.rpc()?, format!("{height:#x}"));
-        let Certificate { header, vote: Vote { round } } =
-            rpc.call("ande_getCertificate", json!([number])).await?;
+        let Certificate { header } = rpc.call("ande_getCertificate", json!([number])).await?;
         let Block { size } = rpc.call("eth_getBlockByNumber", json!([number, false])).await?;
         let mut nodes = self.target.cluster()?.nodes().iter();
         let proposer = nodes.position(|node| node.address() == header.proposer);
         let proposer = proposer.wrap_err("a block has an unknown proposer")?;
-        Ok(Certified { proposer, timestamp_ms: header.timestamp_ms, round, bytes: size.0 })
+        Ok(Certified { proposer, timestamp_ms: header.timestamp_ms, bytes: size.0 })
     }
 }

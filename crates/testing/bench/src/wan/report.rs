@@ -23,7 +23,7 @@ pub(super) struct Figures {
     /// The CPU time of one validator for one block.
     pub(super) cpu_ms: f64,
     pub(super) blocks: usize,
-    pub(super) lost_rounds: u32,
+    pub(super) lost_rounds: u64,
 }
 
 impl Figures {
@@ -77,7 +77,7 @@ pub(super) struct CensorRow {
     pub(super) has_lists: bool,
     pub(super) p50_ms: u128,
     pub(super) worst_ms: u128,
-    pub(super) lost_rounds: u32,
+    pub(super) lost_rounds: u64,
     /// The most entries that the brake has taken off one validator's list.
     pub(super) abandoned: u64,
 }
@@ -92,14 +92,14 @@ pub(super) struct HostileRow {
     pub(super) restarts: u32,
     /// The highest suggested tip, which follows the floor, in wei.
     pub(super) highest_tip: u128,
-    /// The lowest limit on the bytes of a block that a proposer has set itself.
-    pub(super) smallest_block_limit: Option<u64>,
+    /// How often a proposer has logged that DA throttling begins.
+    pub(super) throttled: usize,
     /// The inclusion lists that proposers have received.
     pub(super) lists: u64,
     /// The objections of all validators.
     pub(super) objections: u64,
     /// The rounds that were lost for any reason, such as the restart of a proposer.
-    pub(super) lost_rounds: u32,
+    pub(super) lost_rounds: u64,
 }
 
 #[derive(Debug, Default, Serialize)]
@@ -145,15 +145,14 @@ impl fmt::Display for CensorRow {
 impl fmt::Display for HostileRow {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { minutes, blocks, accepted, restarts, highest_tip, .. } = self;
-        let Self { lists, objections, lost_rounds, .. } = self;
-        let limit = self.smallest_block_limit.unwrap_or(0);
+        let Self { throttled, lists, objections, lost_rounds, .. } = self;
         writeln!(
             f,
             "{minutes} hostile minutes: {blocks} blocks, {accepted} transactions, {restarts} restarts"
         )?;
         writeln!(
             f,
-            "suggested tips of up to {highest_tip} wei, blocks limited to as little as {limit} bytes"
+            "suggested tips of up to {highest_tip} wei, proposers began DA throttling {throttled} times"
         )?;
         write!(f, "{lists} lists received, {objections} objections, {lost_rounds} lost rounds")
     }
