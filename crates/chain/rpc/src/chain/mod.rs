@@ -21,5 +21,5 @@ pub(crate) use self::{
     milliseconds::{Timed, TimedBlock, TimedHeader, TimedReceipt},
     reference::Reference,
     state::{StateAt, stored_receipts},
-    transactions::{Found, find, locate},
+    transactions::{Found, find, find_accepted, locate},
 };

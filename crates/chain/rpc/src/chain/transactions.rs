@@ -31,6 +31,18 @@ pub(crate) async fn find(context: &Context, hash: B256) -> Result<Option<Found>,
     Ok(locate(context, hash).await?.map(Found::Included).or(pooled))
 }
 
+/// Returns a transaction that the mempool has accepted, even if a block has taken it since.
+pub(crate) async fn find_accepted(
+    context: &Context,
+    hash: B256,
+) -> Result<Option<Bytes>, RpcError> {
+    match context.services.ingress.pending(hash) {
+        Some(raw) => Ok(Some(raw.into())),
+        // A slice would keep its whole block in memory.
+        None => Ok(locate(context, hash).await?.map(|it| Bytes::copy_from_slice(&it.raw))),
+    }
+}
+
 /// Finds a transaction in a block.
 pub(crate) async fn locate(context: &Context, hash: B256) -> Result<Option<Located>, RpcError> {
     let Some((height, index)) = context.services.store.locate_transaction(hash).await? else {

@@ -14,7 +14,7 @@ use tokio::sync::broadcast::{Receiver, error::TryRecvError};
 use super::{FILTER_CHANGES, args::Args, log_search, logs};
 use crate::{
     RpcError,
-    chain::{LogFilter, Timed, eth_transaction},
+    chain::{LogFilter, Timed, eth_transaction, find_accepted},
     context::Context,
     filter_table::{Kind, Marks, not_found},
 };
@@ -125,9 +125,7 @@ pub(crate) async fn get_filter_changes(
     let (from, next, answer) = match changes {
         Changes::Transactions(hashes, false) => return Ok(FilterChanges::Hashes(hashes)),
         Changes::Transactions(hashes, true) => {
-            let shared = context.clone();
-            let pooled = context.heavy_reads.run(move || pooled(&shared, &hashes));
-            return Ok(FilterChanges::Transactions(pooled.await?));
+            return Ok(FilterChanges::Transactions(accepted(&context, hashes).await?));
         }
         Changes::Blocks(from) => {
             let last = latest.min(from.saturating_add(MAX_HASHES - 1));
@@ -191,7 +189,18 @@ fn drain(arrivals: &mut Receiver<B256>) -> Vec<B256> {
     hashes
 }
 
-fn pooled(context: &Context, hashes: &[B256]) -> Result<Vec<Transaction>, RpcError> {
-    let waiting = hashes.iter().filter_map(|hash| context.services.ingress.pending(*hash));
-    waiting.map(|raw| eth_transaction(&raw, None, None)).collect()
+/// Returns the transactions as they were while they were pending. Replaced and evicted ones are gone.
+async fn accepted(context: &Context, hashes: Vec<B256>) -> Result<Vec<Transaction>, RpcError> {
+    let (mut raws, mut bytes) = (Vec::new(), 0);
+    for hash in hashes {
+        let Some(raw) = find_accepted(context, hash).await? else { continue };
+        bytes += raw.len();
+        if bytes > context.services.limits.answer_bytes as usize {
+            let text = "the new transactions exceed the size of a response; poll more often";
+            return Err(RpcError::TooLarge(text.into()));
+        }
+        raws.push(raw);
+    }
+    let decode = move || raws.iter().map(|raw| eth_transaction(raw, None, None)).collect();
+    context.heavy_reads.run(decode).await
 }

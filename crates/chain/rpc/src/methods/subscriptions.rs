@@ -28,7 +28,7 @@ use super::{
 };
 use crate::{
     RpcError,
-    chain::{BlockLogs, Fresh, Listener, LogFilter, Matches, eth_transaction},
+    chain::{BlockLogs, Fresh, Listener, LogFilter, Matches, eth_transaction, find_accepted},
     context::Context,
     reads::{Caller, Permit},
 };
@@ -327,8 +327,8 @@ async fn transactions(
             client.notify(|| Ok(Some(hash))).await?;
             continue;
         }
+        let raw = find_accepted(&client.context, hash).await.map_err(|_| Ended::Failed)?;
         let transaction = || {
-            let raw = client.context.services.ingress.pending(hash);
             raw.map(|raw| eth_transaction(&raw, None, None)).transpose().map_err(|_| Ended::Failed)
         };
         client.notify(transaction).await?;

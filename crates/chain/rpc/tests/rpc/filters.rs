@@ -89,6 +89,20 @@ async fn pending_transactions_are_shown_only_when_allowed() {
 }
 
 #[tokio::test]
+async fn a_filter_returns_the_pending_transactions_that_a_block_has_taken_since() {
+    let apis = RpcApis { pending_transactions: true, ..RpcApis::default() };
+    let mut node = Node::start_evm_with(RpcLimits::default(), apis).await;
+    let full = node.call("eth_newPendingTransactionFilter", json!([true])).await.unwrap();
+    let raws = [log(11, 0, 1), log(12, 0, 1)];
+    for raw in &raws {
+        node.call("eth_sendRawTransaction", json!([raw])).await.unwrap();
+    }
+    node.block(vec![raws[0].clone()]).await;
+    let hashes = changes(&node, &full).await.into_iter().map(|it| it["hash"].clone());
+    assert_eq!(Vec::from_iter(hashes), raws.map(|raw| json!(keccak256(raw))));
+}
+
+#[tokio::test]
 async fn filters_are_bounded_and_go_on_after_large_answers() {
     let limits = RpcLimits { filters: 2, logs: 3, log_blocks: 3, ..RpcLimits::default() };
     let mut node = Node::start_evm_with(limits, RpcApis::default()).await;
