@@ -214,7 +214,7 @@ test.concurrent('a user forces a pasted transaction and one from the wallet', as
   await inspect(page, 'force')
 
   await paste(raw)
-  await sees(dialog, 'The sender has already used nonce 0')
+  await sees(dialog, 'This transaction has already executed')
   await page.keyboard.press('Escape')
 
   await page.getByRole('radio', { name: 'Sign it here' }).check()

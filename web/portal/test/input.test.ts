@@ -79,9 +79,22 @@ describe('a pasted transaction', () => {
     const raw = await account.signTransaction(fields)
     const decoded = await decodeSigned(` ${raw.slice(0, 20)}\n${raw.slice(20)}\n`, 7)
     expect(decoded).toMatchObject({ raw, from: account.address, value: 5n, nonce: 3 })
-    expect(skipReason(decoded, { nonce: 3, balance: 25n })).toBeUndefined()
-    expect(skipReason(decoded, { nonce: 3, balance: 24n })).toContain('cannot pay')
-    expect(skipReason(decoded, { nonce: 2, balance: 25n })).toContain('next nonce is 2')
+  })
+
+  test.for([
+    [{}, {}, undefined],
+    [{}, { balance: 42_004n }, 'cannot pay'],
+    [{}, { nonce: 2 }, 'next nonce is 2'],
+    [{}, { nonce: 4 }, 'Check what that transaction did'],
+    [{}, { baseFee: 3n }, 'below the base fee'],
+    [{}, { maxGas: 20_999n }, 'above 20,999'],
+    [{ data: '0x0001' }, {}, 'at least 21,020'],
+    [{ to: undefined }, {}, 'at least 53,000'],
+  ] as const)('is checked against the chain: %#', async ([change, differently, reason]) => {
+    const raw = await account.signTransaction({ ...fields, gas: 21_000n, ...change })
+    const outlook = { nonce: 3, balance: 42_005n, baseFee: 2n, maxGas: 21_000n, ...differently }
+    const found = skipReason(await decodeSigned(raw, 7), outlook)
+    expect(found).toEqual(reason && expect.stringContaining(reason))
   })
 
   test('is rejected if a block could never include it', async () => {

@@ -113,8 +113,16 @@ type Queued = {
 export type ForcedStatus =
   | Status<'waiting-for-l1' | 'reverted'>
   | Status<'waiting-for-finality' | 'waiting-for-block', Queued>
-  | Status<'included', Queued & { blockNumber: bigint }>
+  /** `succeeded` is `false` if the transaction reverted, and `null` if the node lacks its receipt. */
+  | Status<'included', Queued & { blockNumber: bigint; succeeded: boolean | null }>
   | Status<'skipped', Queued & { blockNumber: bigint; reason: string }>
+
+/** What to do about a skipped transaction where signing it again could pay twice. */
+const REMEDIES: Record<string, string> = {
+  'already in the chain': 'Do not send it again.',
+  'nonce too low': 'Check what the transaction with that nonce did before you sign another.',
+  'nonce too high': 'It can still run later. Send the earlier nonces, and then this one again.',
+}
 
 export type GetForcedStatusParameters = {
   l2Client: L2Client
@@ -149,6 +157,9 @@ export async function getForcedStatus(
 
   type Response = { status: string; reason: string | null; blockNumber: number | null }
   const found = await requestNode<Response | null>(l2Client, 'ande_forcedTransaction', `${index}`)
+  // A block can take the transaction from the mempool at any time. The queue then skips it.
+  const executed = await findReceipt(l2Client, queued.transactionHash)
+  if (executed) return included(queued, executed.blockNumber, executed.status === 'success')
   if (!found) {
     const seconds = await secondsToFinality(client, receipt.blockNumber)
     const description = `The L1 block becomes final in about ${formatDuration(seconds)}.`
@@ -159,13 +170,23 @@ export async function getForcedStatus(
     const seconds = Math.ceil(l2Client.chain.blockTime / 1000)
     return { status: 'waiting-for-block', description, seconds, ...queued }
   }
-  const done = { ...queued, seconds: null, blockNumber: BigInt(found.blockNumber) }
-  if (found.status === 'included') {
-    return { status: 'included', description: `Block ${done.blockNumber} includes it.`, ...done }
-  }
+  const blockNumber = BigInt(found.blockNumber)
+  if (found.status === 'included') return included(queued, blockNumber, null)
   const reason = printable(found.reason ?? 'unknown', 200)
-  const description = `Block ${done.blockNumber} skipped it: ${reason}. Correct it and sign again.`
-  return { status: 'skipped', description, reason, ...done }
+  const remedy =
+    REMEDIES[reason] ??
+    'Correct it and sign again with the same nonce, so that it cannot run twice.'
+  const description = `Block ${blockNumber} skipped it: ${reason}. ${remedy}`
+  return { status: 'skipped', description, seconds: null, reason, blockNumber, ...queued }
+}
+
+function included(queued: Queued, blockNumber: bigint, succeeded: boolean | null): ForcedStatus {
+  const outcome =
+    succeeded === false
+      ? ', but it reverted. Its gas is paid and its nonce is used.'
+      : '. Do not send it again.'
+  const description = `Block ${blockNumber} includes it${outcome}`
+  return { status: 'included', description, seconds: null, blockNumber, succeeded, ...queued }
 }
 
 export type WaitForForcedParameters = GetForcedStatusParameters & WaitParameters<ForcedStatus>

@@ -91,14 +91,27 @@ describe.concurrent('the rollup', () => {
 
     const first = await force(serializedTransaction)
     await l1.waitForTransactionReceipt({ hash: first })
-    const second = await force(serializedTransaction)
+    const again = await force(serializedTransaction)
+    await l1.waitForTransactionReceipt({ hash: again })
+    const second = await force(await account.signTransaction({ ...transfer, value: 1n }))
+    await l1.waitForTransactionReceipt({ hash: second })
+    const invalidCode = { to: undefined, data: '0xfe', gas: 60_000n, nonce: 1 } as const
+    const failing = await force(await account.signTransaction({ ...transfer, ...invalidCode }))
     const included = await sdk.waitForForcedTransaction(l1, { l2Client, hash: first })
     const receipt = await l2Client.getTransactionReceipt({ hash: keccak256(serializedTransaction) })
     const { blockNumber, transactionHash } = receipt
-    expect(included).toMatchObject({ status: 'included', blockNumber, transactionHash })
+    const executed = { status: 'included', blockNumber, transactionHash, succeeded: true }
+    expect(included).toMatchObject(executed)
+    expect(await sdk.waitForForcedTransaction(l1, { l2Client, hash: failing })).toMatchObject({
+      status: 'included',
+      succeeded: false,
+    })
+    // By now a block has skipped the duplicate, but its transaction has executed.
+    expect(await sdk.getForcedStatus(l1, { l2Client, hash: again })).toMatchObject(executed)
     expect(await sdk.waitForForcedTransaction(l1, { l2Client, hash: second })).toMatchObject({
       status: 'skipped',
-      reason: expect.stringMatching(/nonce/),
+      reason: 'nonce too low',
+      description: expect.stringContaining('Check what the transaction with that nonce did'),
     })
     const { fee, waiting } = await sdk.getForcedQueue(l1, { targetChain })
     expect(fee).toBe(10n ** 14n + (10n ** 14n * BigInt(waiting)) / 64n)

@@ -44,8 +44,8 @@ export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyO
   },
 )
 
-export const forcedJourney: (status: ForcedStatus) => Journey = journeyOf<ForcedStatus>(
-  ['Queued on L1', 'Final on L1', 'Included'],
+const queueJourney: (status: ForcedStatus) => Journey = journeyOf<ForcedStatus>(
+  ['Queued on L1', 'Final on L1', 'Executed'],
   {
     'waiting-for-l1': [0, 'waiting', 'Pending'],
     reverted: [0, 'stuck', 'Failed'],
@@ -55,6 +55,12 @@ export const forcedJourney: (status: ForcedStatus) => Journey = journeyOf<Forced
     included: [3, 'complete', 'Complete'],
   },
 )
+
+export function forcedJourney(status: ForcedStatus): Journey {
+  const journey = queueJourney(status)
+  const hasFailed = status.status === 'included' && status.succeeded === false
+  return hasFailed ? { ...journey, current: 2, state: 'stuck', label: 'Failed' } : journey
+}
 
 const [MIN_INTERVAL_MS, MAX_INTERVAL_MS] = [1_500, 30_000]
 

@@ -1,7 +1,7 @@
-import { forceTransaction, getForcedQueue } from '@ande/sdk'
+import { type L2Client, forceTransaction, getForcedQueue } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { type Hash, size } from 'viem'
-import { getTransactionCount } from 'viem/actions'
+import { getBlock, getTransactionCount } from 'viem/actions'
 import { balanceOf } from '../../balance.ts'
 import { ETHER, amount, plural } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
@@ -20,6 +20,27 @@ const CHECK_INTERVAL_MS = 5_000
 
 type Props = { transaction: Decoded; onQueued(hash: Hash): void }
 
+/** Asks the node whether queuing the transaction would be in vain. */
+async function findWarning(
+  l2: L2Client,
+  transaction: Decoded,
+): Promise<{ title: string; text: string } | undefined> {
+  const { from: address, hash } = transaction
+  const [nonce, balance, block] = await Promise.all([
+    getTransactionCount(l2, { address }),
+    balanceOf(l2, address),
+    getBlock(l2),
+  ])
+  const receipt = await l2.request({ method: 'eth_getTransactionReceipt', params: [hash] })
+  if (receipt) {
+    const text = `Block ${BigInt(receipt.blockNumber)} includes it. Do not send it again.`
+    return { title: 'This transaction has already executed', text }
+  }
+  const outlook = { nonce, balance, baseFee: block.baseFeePerGas ?? 0n, maxGas: block.gasLimit }
+  const text = skipReason(transaction, outlook)
+  return text ? { title: 'A block would skip this transaction', text } : undefined
+}
+
 function Details({ transaction, onQueued }: Props): JSX.Element {
   const portal = usePortal()
   const { l1, l2, chain: targetChain } = portal
@@ -27,12 +48,7 @@ function Details({ transaction, onQueued }: Props): JSX.Element {
   const action = useAction()
   const queue = useL1Poll(() => getForcedQueue(l1, { targetChain }), [])
   // This only warns, because the node may be down or may be the party that censors.
-  const check = async () =>
-    skipReason(transaction, {
-      nonce: await getTransactionCount(l2, { address: from }),
-      balance: await balanceOf(l2, from),
-    })
-  const skip = usePoll(check, [raw], CHECK_INTERVAL_MS)
+  const warning = usePoll(() => findWarning(l2, transaction), [raw], CHECK_INTERVAL_MS)
 
   const submit = () =>
     action.run(async (progress) => {
@@ -68,9 +84,9 @@ function Details({ transaction, onQueued }: Props): JSX.Element {
         </Notice>
       )}
       <div role="status" class="live">
-        {skip.data && (
-          <Notice tone="warning" title="A block would skip this transaction">
-            {skip.data} Correct it and sign again, or you pay the fee for nothing.
+        {warning.data && (
+          <Notice tone="warning" title={warning.data.title}>
+            {warning.data.text}
           </Notice>
         )}
       </div>

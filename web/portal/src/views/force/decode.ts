@@ -1,5 +1,6 @@
 import {
   getAddress,
+  hexToBytes,
   isHex,
   keccak256,
   parseTransaction,
@@ -7,7 +8,7 @@ import {
   size,
 } from 'viem'
 import type { Address, Hash, Hex, TransactionSerialized } from 'viem'
-import { count } from '../../format.ts'
+import { GWEI, amount, count } from '../../format.ts'
 import { Problem } from '../../problem.ts'
 
 /** The limit of the forced queue. */
@@ -75,13 +76,35 @@ export async function decodeSigned(text: string, chainId: number): Promise<Decod
   }
 }
 
-/** Returns the reason why a block would skip the transaction, given its sender's state. */
-export function skipReason(
-  { nonce, value, gas, maxFeePerGas }: Decoded,
-  sender: { nonce: number; balance: bigint },
-): string | undefined {
-  if (nonce < sender.nonce) return `The sender has already used nonce ${nonce}.`
-  if (nonce > sender.nonce) return `The sender's next nonce is ${sender.nonce}, not ${nonce}.`
-  if (sender.balance < value + gas * maxFeePerGas) return 'The sender cannot pay for it.'
-  return undefined
+/** What the rollup says about a transaction and its sender. */
+export type Outlook = {
+  nonce: number
+  balance: bigint
+  baseFee: bigint
+  /** The highest gas limit that a block can hold. */
+  maxGas: bigint
+}
+
+/** Returns the reason why a block would skip a transaction that has not executed, and the remedy. */
+export function skipReason(transaction: Decoded, outlook: Outlook): string | undefined {
+  const { nonce, value, gas, maxFeePerGas } = transaction
+  if (nonce < outlook.nonce) {
+    return `The sender has already used nonce ${nonce}. Check what that transaction did before you sign another.`
+  }
+  const least = leastGas(transaction)
+  const fault = [
+    nonce > outlook.nonce && `The sender's next nonce is ${outlook.nonce}, not ${nonce}.`,
+    outlook.balance < value + gas * maxFeePerGas && 'The sender cannot pay for it.',
+    gas < least && `It needs a gas limit of at least ${count(least)}.`,
+    gas > outlook.maxGas && `Its gas limit is above ${count(outlook.maxGas)}.`,
+    maxFeePerGas < outlook.baseFee &&
+      `Its maximum fee is below the base fee of ${amount(outlook.baseFee, GWEI)}.`,
+  ].find(Boolean)
+  return fault ? `${fault} Correct it and sign again, or you pay the fee for nothing.` : undefined
+}
+
+/** Returns the gas that a transaction needs under every fork before any code runs. */
+function leastGas({ to, data }: Decoded): bigint {
+  const calldata = hexToBytes(data).reduce((gas, byte) => gas + (byte ? 16 : 4), 0)
+  return BigInt((to ? 21_000 : 53_000) + calldata)
 }

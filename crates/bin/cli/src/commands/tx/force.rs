@@ -5,7 +5,7 @@ use std::{
     time::Instant,
 };
 
-use alloy::primitives::{B256, Bytes, U256, keccak256};
+use alloy::primitives::{B256, Bytes, U64, U256, keccak256};
 use ande_client::{
     amount::parse_tokens,
     send::Call,
@@ -76,6 +76,13 @@ struct Outcome {
     reason: Option<String>,
 }
 
+/// The used member of a receipt.
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Receipt {
+    block_number: U64,
+}
+
 impl ForceArgs {
     pub(super) async fn run(self, output: Output) -> Result<()> {
         let sender = self.mode.sender(|| self.payer.key())?;
@@ -144,7 +151,17 @@ impl ForceArgs {
                     "forced transaction {index} is another one on this node, so --node serves \
                      another chain or L1 had a reorg; run `ande tx {hash}`"
                 );
-                return Ok(outcome);
+                // The queue skips a transaction that has already executed, which is no bad news.
+                let poll = async || node.call("eth_getTransactionReceipt", json!([hash])).await;
+                let receipt: Option<Receipt> = match outcome.reason {
+                    Some(_) => poll_again(since, poll).await?,
+                    None => None,
+                };
+                return Ok(receipt.map_or(outcome, |it| Outcome {
+                    tx_hash: hash,
+                    block_number: Some(it.block_number.to()),
+                    reason: None,
+                }));
             }
         }
     }
