@@ -1,4 +1,4 @@
-import { erc20Abi, formatEther } from 'viem'
+import { erc20Abi, formatEther, zeroHash } from 'viem'
 import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
 import { parseAccount } from 'viem/accounts'
 import {
@@ -10,7 +10,7 @@ import {
   waitForTransactionReceipt,
 } from 'viem/actions'
 import { AndeError, explainError } from '../errors.js'
-import { contractAt, ethCall, type Call } from './contract.js'
+import { contractAt, ethCall, unlessReverted, type Call } from './contract.js'
 import { validAddress } from './validate.js'
 
 /**
@@ -126,7 +126,16 @@ function senderOf(
 
   async function confirm(call: Call): Promise<void> {
     const hash = await send(call)
-    const { status } = await waitForTransactionReceipt(client, { hash })
+    let isCancelled = false
+    // After a timeout the transaction could still land, and nobody would send the next one.
+    const { status } = await waitForTransactionReceipt(client, {
+      hash,
+      timeout: 0,
+      onReplaced: ({ reason }) => (isCancelled = reason !== 'repriced'),
+    })
+    if (isCancelled) {
+      throw new AndeError('user-rejected', `The wallet cancelled transaction ${hash}. Try again.`)
+    }
     if (status !== 'success') {
       throw new AndeError('reverted', `Transaction ${hash} reverted. Try again.`)
     }
@@ -137,8 +146,11 @@ function senderOf(
     requireTokens(address, await erc20.read('balanceOf', address), amount)
     const allowance = await erc20.read('allowance', address, spender)
     if (allowance >= amount) return
-    // USDT rejects a change from one nonzero allowance to another.
-    for (const value of allowance ? [0n, amount] : [amount]) {
+    // USDT rejects a change from one nonzero allowance to another, and BNB an approval of zero.
+    const direct = { ...erc20.encode('approve', spender, amount), from: address }
+    const returned = allowance ? await unlessReverted(ethCall(client, direct)) : '0x'
+    const isRefused = returned === null || returned === zeroHash
+    for (const value of isRefused ? [0n, amount] : [amount]) {
       onApproval?.({ token, spender, amount: value })
       await confirm(erc20.encode('approve', spender, value))
     }
