@@ -27,6 +27,13 @@ test('network.json gives the block time, the source chain and every contract', (
   expect(() => getL1Contract(chain, 'rewards')).toThrow(/no L1 contract "rewards"/)
 })
 
+test('a chain has Multicall3 only if its genesis has it', () => {
+  const multicall3 = '0xca11bde05977b3631167028862be2a173976ca11'
+  const named = (alloc: object) =>
+    chainFromNetwork({ ...network, genesis: { alloc } }, { rpcUrl }).contracts?.multicall3?.address
+  expect([named({ [multicall3]: {} }), named({})]).toEqual([getAddress(multicall3), undefined])
+})
+
 test.each([
   ['{}', /must be a JSON object/],
   [null, /must be a JSON object/],

@@ -3,11 +3,13 @@ import type { Account, Address, Chain, ChainContract, ChainFees, Client, Transpo
 import { estimateMaxPriorityFeePerGas, getBlock } from 'viem/actions'
 import { AndeError, explainError } from './errors.js'
 import { getNodeStatus } from './node.js'
+import { verifyHash } from './signatures.js'
 import { invalid, validAddress, validInteger, validObject, validUrl } from './utils/validate.js'
 
 /** The address of `AndeGate`, the bridge's contract on the rollup. */
 export const gateAddress = '0x000000000000000000000000000000000000a4de'
 
+const MULTICALL3 = '0xcA11bde05977b3631167028862bE2a173976CA11'
 /** The format of `network.json` that this release reads. */
 const NETWORK_FORMAT = 1
 /** The default of `ande devnet --block-time`, in milliseconds. */
@@ -34,6 +36,8 @@ export type AndeChainConfig = {
   blockTime: number
   rpcUrl: string
   webSocketUrl?: string
+  /** Whether the chain has Multicall3 at its usual address, which viem's `multicall` needs. */
+  hasMulticall3?: boolean
   /** Omit this for a chain that does not settle on L1. */
   l1?: {
     chainId: number
@@ -63,6 +67,7 @@ export function defineAndeChain(config: AndeChainConfig): AndeChain {
   const id = validInteger('The chain ID', config.id, 1)
   const name = config.name ?? `ANDE ${id}`
   if (typeof name !== 'string' || !name) throw invalid('The name', 'a nonempty string', name)
+  const settlement = l1 && settlementOf(l1)
   return {
     id,
     name,
@@ -75,7 +80,12 @@ export function defineAndeChain(config: AndeChainConfig): AndeChain {
       },
     },
     fees,
-    ...(l1 && settlementOf(l1)),
+    verifyHash,
+    ...settlement,
+    contracts: {
+      ...settlement?.contracts,
+      ...(config.hasMulticall3 && { multicall3: { address: MULTICALL3 } }),
+    },
   }
 }
 
@@ -104,11 +114,13 @@ export function chainFromNetwork(
     throw new AndeError('invalid-input', `network.json has format ${file.format}. Upgrade the SDK.`)
   }
   if (file.format !== NETWORK_FORMAT) throw invalid('format in network.json', '1', file.format)
+  const accounts = Object.keys((file.genesis as { alloc?: object } | undefined)?.alloc ?? {})
   return defineAndeChain({
     ...urls,
     id: file.l2_chain_id,
     name: file.name,
     blockTime: validObject('settings in network.json', file.settings).block_time_ms,
+    hasMulticall3: accounts.some((it) => it.toLowerCase() === MULTICALL3.toLowerCase()),
     l1: {
       chainId: file.l1_chain_id,
       contracts: file.contracts,
@@ -129,6 +141,7 @@ export function chainFromDevnet(devnet: unknown, options: { blockTime?: number }
     blockTime: options.blockTime ?? DEVNET_BLOCK_TIME,
     rpcUrl: file.lb_rpc ?? node.rpc,
     webSocketUrl: file.lb_ws ?? node.ws,
+    hasMulticall3: true,
     l1: file.l1_chain_id && {
       chainId: file.l1_chain_id,
       contracts: { ...contracts, stake_token: file.token },

@@ -152,7 +152,7 @@ async function run(
   const { execResult } = await evm
     .runCall({
       caller: createAddressFromString(call.from ?? zeroAddress),
-      to: createAddressFromString(call.to),
+      to: call.to && createAddressFromString(call.to),
       data: hexToBytes(call.data),
       value: call.value,
       gasLimit: CALL_GAS,

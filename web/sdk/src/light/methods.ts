@@ -91,6 +91,12 @@ export function verifiedMethods(
       })
     },
     async eth_call(request, block, ...overrides) {
+      if (block === 'pending') {
+        throw new UnverifiableRequestError(
+          'eth_call',
+          'a call in the pending block, whose time the node chooses',
+        )
+      }
       const call = callParam(request, overrides)
       const reference = blockParam(block)
       const { executeCall } = await import('./call.js')

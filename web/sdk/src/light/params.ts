@@ -19,7 +19,7 @@ export function param<T>(
 
 /** Reads a tag, a number, a hash or an object of EIP-1898. */
 export function blockParam(value: unknown = 'latest'): BlockReference {
-  // ANDE has no pending block: nodes treat that tag as the latest block.
+  // ANDE has no pending block: except in a call, nodes treat that tag as the latest block.
   if (value === 'latest' || value === 'pending') return 'latest'
   if (value === 'safe' || value === 'finalized') return value
   if (value === 'earliest') return { height: 0n }
@@ -34,7 +34,8 @@ export type Fork = 'prague' | 'osaka'
 
 export interface CallParams {
   from: Address | undefined
-  to: Address
+  /** Without it, `data` runs as the code of a creation. */
+  to: Address | undefined
   data: Hex
   value: bigint
 }
@@ -49,15 +50,15 @@ export function callParam(value: unknown, overrides: unknown[]): CallParams {
     value: amount,
     ...rest
   } = param(parse.record, value, 'call')
-  if (to == null || [...Object.values(rest), ...overrides].some((field) => field != null)) {
+  if ([...Object.values(rest), ...overrides].some((field) => field != null)) {
     throw new UnverifiableRequestError(
       'eth_call',
-      'a call without "to", with overrides, or with other fields than "from", "to", "data" and "value"',
+      'a call with overrides, or with other fields than "from", "to", "data" and "value"',
     )
   }
   return {
     from: from == null ? undefined : param(parse.address, from, 'from'),
-    to: param(parse.address, to, 'to'),
+    to: to == null ? undefined : param(parse.address, to, 'to'),
     data: param(parse.bytes, data ?? '0x', 'data'),
     value: param(parse.uint, amount ?? 0, 'value'),
   }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tokenAbi } from '@ande/sdk'
-import { type Fork, UnverifiableRequestError, light } from '@ande/sdk/light'
+import { type Fork, UnverifiableRequestError, VerificationError, light } from '@ande/sdk/light'
 import {
   RpcRequestError,
   createWalletClient,
@@ -161,6 +161,9 @@ describe('behind an honest node', () => {
       ]),
       ['eth_call', { from: user.address, to: token, data: transferData(5n) }, 'latest'],
       ['eth_call', { from: user.address, to: absent, value: '0x1' }, 'latest'],
+      // A creation that returns its own address.
+      ['eth_call', { from: user.address, data: '0x305f5260205ff3' }, block],
+      ['eth_call', { data: '0x305f5260205ff3' }, block],
     ])
     const client = lightClient(devnet)
     const contract = { address: token, abi: tokenAbi }
@@ -168,9 +171,7 @@ describe('behind an honest node', () => {
       { ...contract, functionName: 'balanceOf', args: [user.address] },
       { ...contract, address: stranger.address, functionName: 'totalSupply' },
     ] as const
-    expect(
-      await client.multicall({ contracts, multicallAddress: MULTICALL, allowFailure: false }),
-    ).toEqual([994n, 0n])
+    expect(await client.multicall({ contracts, allowFailure: false })).toEqual([994n, 0n])
     await expect(
       client.simulateContract({
         ...contract,
@@ -179,6 +180,21 @@ describe('behind an honest node', () => {
         account: user.address,
       }),
     ).rejects.toThrow('ERC20InsufficientBalance')
+  })
+
+  it("verifies a contract wallet's signature, and throws if the RPC withholds a proof", async () => {
+    // This wallet accepts the hashes that end in a set bit.
+    const wallet = '631626ba7e60e01b600435600116025f5260205ff3'
+    const { contractAddress } = await devnet.onL2(
+      (await devnet.newUser({ l2: parseEther('0.01') })).l2Wallet.sendTransaction({
+        data: `0x74${wallet}5f526015600bf3`,
+      }),
+    )
+    const signed = { address: contractAddress ?? absent, signature: '0x00' } as const
+    const verify = (lies: Lies, last: number) =>
+      lightClient(devnet, lies).verifyHash({ ...signed, hash: toHex(last, { size: 32 }) })
+    expect([await verify({}, 1), await verify({}, 2)]).toEqual([true, false])
+    await expect(verify({ eth_getProof: () => null }, 1)).rejects.toThrow(VerificationError)
   })
 
   it('returns a result that depends on the hard fork only if it knows the fork', async () => {
@@ -209,6 +225,7 @@ describe('behind an honest node', () => {
       ['eth_getTransactionCount', user.address, 'pending'],
       ['eth_call', call, block, { [token]: { balance: '0x1' } }],
       ['eth_call', { ...call, gas: '0xffff' }, block],
+      ['eth_call', call, 'pending'],
       ['eth_call', { to: '0x000000000000000000000000000000000000000a' }, block],
     ]
     for (const request of requests) {
