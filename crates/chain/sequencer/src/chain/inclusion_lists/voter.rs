@@ -79,14 +79,16 @@ impl Chain {
         let committee = &start.set.committee;
         let Some(&Member { id, .. }) = committee.get(block.header.proposer) else { return false };
         let omitted = self.omitted(block, id).await.unwrap_or_default();
+        let metrics = &self.parts.metrics;
+        // The series must exist before the first objection, or Prometheus would see no increase.
+        let objections = u64::from(!omitted.is_empty());
+        metrics.inclusion_objections.inc_by(&ProposerLabels { proposer: id }, objections);
         let Some(first) = omitted.first() else { return false };
         let is_enforced = self.parts.config.enforces_lists.at_ms(block.header.timestamp_ms);
         warn!(
             height = start.height.0, proposer = id, omitted = omitted.len(), %first, is_enforced,
             "the proposed block omits transactions of this validator's inclusion list"
         );
-        let metrics = &self.parts.metrics;
-        metrics.inclusion_objections.inc(&ProposerLabels { proposer: id });
         for hash in self.lists.own.lock().note_omitted(&omitted, id, committee) {
             warn!(
                 %hash,
