@@ -8,7 +8,7 @@ use ande_util::telemetry::PeerLabels;
 use axum::{
     Router,
     extract::{Request, State},
-    http::{HeaderName, header::ORIGIN},
+    http::{HeaderName, Method, header::ORIGIN},
     middleware::{Next, from_fn_with_state},
     response::Response,
     routing::get,
@@ -68,7 +68,8 @@ pub fn serve_public(
     let services = Arc::new((cors.layer(rpc.clone()), rpc));
     let rpc = service_fn(move |request: Request| {
         let (for_browsers, for_others) = &*services;
-        if request.headers().contains_key(ORIGIN) {
+        // HAProxy's default health check is an `OPTIONS` request without an origin.
+        if request.headers().contains_key(ORIGIN) || request.method() == Method::OPTIONS {
             Either::Left(Box::pin(for_browsers.clone().oneshot(request)))
         } else {
             Either::Right(for_others.clone().oneshot(request))

@@ -110,6 +110,8 @@ async fn browsers_may_ask() {
     assert_eq!(preflight.status(), 200);
     assert_eq!(preflight.headers()["access-control-allow-origin"], "*");
     assert_eq!(preflight.headers()["access-control-max-age"], "600");
+    let health_check = client.request(reqwest::Method::OPTIONS, node.url());
+    assert_eq!(health_check.send().await.unwrap().status(), 200);
     let call = client.post(node.url()).header("origin", "https://wallet.example");
     let call = call.json(&json!({ "jsonrpc": "2.0", "id": 1, "method": "eth_chainId" }));
     assert_eq!(call.send().await.unwrap().headers()["access-control-allow-origin"], "*");
