@@ -173,6 +173,15 @@ impl Service {
         let skip = running.start.skip_of(round);
         let seen = running.proposed.iter().any(|(of, _)| *of == round);
         let wait = running.timeouts.proposer_wait(round);
+        let was_own =
+            running.start.proposer(Round(0)) == me && !running.timeouts.is_passed(Round(0));
+        if round == Round(1) && was_own {
+            info!(
+                height = height.0,
+                "this validator's block got no quorum: it arrived late, or it omitted transactions \
+                 of inclusion lists, which `ande validator list --config FILE` shows as objections"
+            );
+        }
         let needs_previous_node =
             self.shared.signer.earlier().needs_previous_node(running.start.set.era, height, round);
         if needs_previous_node {

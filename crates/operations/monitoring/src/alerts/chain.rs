@@ -217,7 +217,8 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         act: &[
             "Find the skipped proposers in the logs. If it is always the same node, check that \
-             machine for a slow disk, CPU or network, and for process restarts.",
+             machine for a slow disk, CPU or network, and for process restarts. If `ande validator \
+             list --config node.toml` shows objections to it, check its registered endpoint.",
             "Check whether the machines are overloaded: compare their CPU usage with \
              `ande_evm_txpool_pending`.",
             "If the network is slow, raise `consensus.propose_timeout_ms` on all validators.",
@@ -368,7 +369,7 @@ pub(super) const ALERTS: &[Alert] = &[
         ],
         act: &[
             "If there are objections, compare them with those of the other validators in `ande \
-             validator list`. The proposer censors, or its registered endpoint is unreachable. \
+             validator list --config node.toml`. The proposer censors, or its registered endpoint is unreachable. \
              Against more than a third of the stake, a sender needs [forced \
              inclusion](../developers/forced-inclusion.md).",
             "If blocks are full, demand exceeds the block capacity. Fees rise until demand falls.",

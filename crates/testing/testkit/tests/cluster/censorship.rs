@@ -84,6 +84,12 @@ async fn a_censor_loses_its_window_and_the_commands_name_it() -> Result<()> {
         }
         let series = format!("ande_inclusion_objections_total{{proposer=\"{}\"}}", censor.id());
         ensure!(cluster.counter(0, &series).await? > 0);
+        let log = std::fs::read_to_string(censor.dir().join("node.log"))?;
+        ensure!(log.contains("this validator's block got no quorum"), "the censor is not told");
+
+        let list = format!("validator list --consensus {consensus} --l1-rpc {l1}");
+        let said = ande(format!("{list} --node http://127.0.0.1:1")).await?;
+        ensure!(said.contains("no objections were read from"), "{said}");
         Ok(())
     };
     with_censors(&[CENSOR], 1_000).await?.observed(scenario).await

@@ -44,14 +44,17 @@ impl ListArgs {
 
     /// Returns the median of the other validators' counts by id.
     async fn objections(&self, chain: &ChainArgs) -> Result<BTreeMap<u32, u64>> {
+        if !self.nodes.are_known(chain)? {
+            return Ok(BTreeMap::new());
+        }
         let mut counts = BTreeMap::<u32, Vec<u64>>::new();
-        if self.nodes.are_known(chain)? {
-            let asked = self.nodes.ask_validators(chain).await?;
-            for status in asked.iter().filter_map(|it| it.answer.as_ref().ok()) {
-                for other in status.validators.iter().flatten() {
-                    if let Some(count) = other.objections {
-                        counts.entry(other.id).or_default().push(count);
-                    }
+        for asked in self.nodes.ask_validators(chain).await? {
+            let status = asked.answer.as_ref().inspect_err(|reason| {
+                note(&format!("no objections were read from {}: {reason}", asked.shown_url()));
+            });
+            for other in status.iter().flat_map(|it| it.validators.iter().flatten()) {
+                if let Some(count) = other.objections {
+                    counts.entry(other.id).or_default().push(count);
                 }
             }
         }
