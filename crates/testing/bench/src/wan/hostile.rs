@@ -6,6 +6,7 @@
 
 use std::{
     fs,
+    net::IpAddr,
     time::{Duration, Instant},
 };
 
@@ -20,7 +21,7 @@ use futures::future::{join, join_all};
 use rand::{RngExt as _, SeedableRng as _, rngs::StdRng};
 use serde_json::json;
 
-use super::{network::Network, report::HostileRow};
+use super::{namespace::CLIENT, network::Network, report::HostileRow};
 use crate::steps::metrics_pages;
 
 /// Makes DA throttling begin after one batch of the large transactions.
@@ -58,7 +59,10 @@ pub(super) async fn measure(
     let (mut random, mut row) = (StdRng::seed_from_u64(0), HostileRow::default());
     let (first, start) = (network.height().await? + 1, Instant::now());
     let urls = network.target.endpoints()?.into_iter().map(|it| format!("http://{it}"));
-    let rpcs = urls.map(|url| Rpc::new(url, PHASE)).collect::<Result<Vec<_>>>()?;
+    // The senders bypass the emulator, where their many connections would hold up those of the nodes.
+    let http = reqwest::Client::builder().no_proxy().timeout(PHASE);
+    let http = http.local_address(IpAddr::from(CLIENT)).build()?;
+    let rpcs = Vec::from_iter(urls.map(|url| Rpc::with_client(url, http.clone())));
     let l1 = Rpc::new(network.target.cluster()?.l1_url(), PHASE)?;
     for phase in PHASES.into_iter().cycle().take_while(|_| start.elapsed() < duration) {
         let l1_seconds = if matches!(phase, Phase::Data) { SLOW_L1 } else { FAST_L1 };
