@@ -175,8 +175,10 @@ async fn outages_are_survived_and_shown() {
     reader.until("up after a freeze", L1View::is_up).await;
 
     l1.anvil.stop().await;
-    let view = reader.until("down is shown", |view| view.error.is_some()).await;
-    assert!(view.error.as_deref().unwrap().contains("Connection refused"), "{:?}", view.error);
+    // A request that is under way fails with a reset, and only the next one is refused.
+    let is_refused =
+        |view: &L1View| view.error.as_deref().is_some_and(|it| it.contains("Connection refused"));
+    reader.until("down is shown", is_refused).await;
     l1.anvil.restart().await;
     let view = reader.until("up after a restart", L1View::is_up).await;
     assert!(view.launched);
