@@ -164,6 +164,21 @@ mod tests {
     }
 
     #[tokio::test]
+    async fn an_objection_is_repeated_after_a_restart_and_ends_with_its_round() {
+        let protected = Arc::new(MemorySigner::new(key(0), domain()));
+        let start =
+            || EngineSigner::new(protected.clone(), height_sets(), mpsc::unbounded_channel().0);
+        let first = Vote { round: Round::ZERO, ..vote(VoteType::Prevote, 1) };
+        let signer = start();
+        signer.object(Height(7));
+        let objection = signer.sign_vote(first.clone()).await.unwrap();
+        assert_eq!(objection.value, NilOrVal::Nil);
+        assert_eq!(start().sign_vote(first).await.unwrap(), objection);
+        let later = signer.sign_vote(vote(VoteType::Prevote, 1)).await.unwrap();
+        assert_eq!(later.message, vote(VoteType::Prevote, 1));
+    }
+
+    #[tokio::test]
     async fn nil_is_the_zero_hash() {
         let (signer, _reports) = signer(key(0));
         let nil = Vote { value: NilOrVal::Nil, ..vote(VoteType::Prevote, 1) };
