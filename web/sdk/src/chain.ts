@@ -82,10 +82,9 @@ export function defineAndeChain(config: AndeChainConfig): AndeChain {
     fees,
     verifyHash,
     ...settlement,
-    contracts: {
-      ...settlement?.contracts,
-      ...(config.hasMulticall3 && { multicall3: { address: MULTICALL3 } }),
-    },
+    ...(config.hasMulticall3 && {
+      contracts: { ...settlement?.contracts, multicall3: { address: MULTICALL3 } },
+    }),
   }
 }
 

@@ -190,7 +190,7 @@ describe('behind an honest node', () => {
         data: `0x74${wallet}5f526015600bf3`,
       }),
     )
-    const signed = { address: contractAddress ?? absent, signature: '0x00' } as const
+    const signed = { address: contractAddress ?? absent, signature: toHex(0, { size: 65 }) }
     const verify = (lies: Lies, last: number) =>
       lightClient(devnet, lies).verifyHash({ ...signed, hash: toHex(last, { size: 32 }) })
     expect([await verify({}, 1), await verify({}, 2)]).toEqual([true, false])
