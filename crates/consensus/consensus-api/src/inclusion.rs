@@ -1,4 +1,4 @@
-//! The view of its inclusion list that a validator reports to its peers.
+//! The view of a validator's inclusion list that its node shows to clients and operators.
 
 use std::collections::{BTreeMap, VecDeque};
 
