@@ -17,6 +17,7 @@ use jsonrpsee::server::{
 use tokio::sync::Semaphore;
 
 use super::{
+    batch_subscriptions::BatchSubscriptions,
     call_ids,
     calls::Calls,
     message_lease::MessageLease,
@@ -58,7 +59,8 @@ pub(super) fn json_rpc(
     RegisterMethodError,
 > {
     let limits = context.services.limits;
-    let table = Table::new(context.clone())?;
+    let mut table = Table::new(context.clone())?;
+    BatchSubscriptions::install(&mut table.module)?;
     let methods = Methods::from(table.module);
     let all = Arc::new(Calls {
         methods: table.names,

@@ -15,6 +15,7 @@ use jsonrpsee::{
 use tokio::sync::Semaphore;
 
 use super::{
+    batch_subscriptions::BatchSubscriptions,
     calls::{Calls, timed_out},
     transaction_batch::TransactionBatch,
 };
@@ -99,7 +100,9 @@ where
             if let Some(batch) = TransactionBatch::detect(&batch, &this.all, &this.own) {
                 return this.queued(this.transactions(batch, &room).await, room);
             }
-            this.queued(this.entries(batch, &room).await, room)
+            let subscriptions = BatchSubscriptions::default();
+            let answer = this.entries(batch, &room, &subscriptions).await;
+            subscriptions.release(this.queued(answer, room)).await
         })
     }
 
@@ -186,7 +189,12 @@ where
         MethodResponse::from_batch(answers.finish())
     }
 
-    async fn entries(&self, batch: Batch<'_>, room: &Room) -> MethodResponse {
+    async fn entries(
+        &self,
+        batch: Batch<'_>,
+        room: &Room,
+        subscriptions: &BatchSubscriptions,
+    ) -> MethodResponse {
         let (limits, mut notified) = (self.all.limits(), false);
         let most = limits.answer_bytes as usize;
         let mut answers = BatchResponseBuilder::new_with_limit(most);
@@ -196,9 +204,12 @@ where
         let mut marks = self.all.context.filters.marks();
         loop {
             while calls.len() < limits.batch_concurrency.max(1) {
-                let Some(entry) = entries.next() else { break };
-                if let Ok(BatchEntry::Call(call)) = &entry {
+                let Some(mut entry) = entries.next() else { break };
+                if let Ok(BatchEntry::Call(call)) = &mut entry {
                     marks.before(call);
+                    if call.method == SUBSCRIBE {
+                        call.extensions.insert(subscriptions.clone());
+                    }
                 }
                 calls.push_back(async {
                     self.entry(entry, room).await.map(|answer| within(most, answer, room))
@@ -228,10 +239,6 @@ where
         room: &Room,
     ) -> Option<MethodResponse> {
         let (error, id) = match entry {
-            // The response to a subscription is sent separately, not in the batch.
-            Ok(BatchEntry::Call(request)) if request.method == SUBSCRIBE => {
-                (error(error_codes::NOT_SERVED, NO_NOTIFICATIONS.into()), request.id)
-            }
             Ok(BatchEntry::Call(request)) => return Some(self.observed(request, room).await),
             Ok(BatchEntry::Notification(call)) => {
                 self.without_id(call).await;

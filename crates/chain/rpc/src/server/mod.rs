@@ -2,6 +2,7 @@
 //! of its own, and other paths beside it.
 
 mod access;
+mod batch_subscriptions;
 mod call_ids;
 mod calls;
 mod fee_metrics;

@@ -266,16 +266,10 @@ async fn wrong_subscriptions_are_refused() {
     client.subscribe(json!(["logs", null])).await;
     let third = client.call("eth_subscribe", json!(["newHeads"])).await;
     assert_eq!(third["error"]["code"], -32006, "{third}");
-    // Neither over HTTP nor in a batch can there be notifications.
+    // HTTP cannot deliver notifications.
     let error = node.call("eth_subscribe", json!(["newHeads"])).await.unwrap_err();
     let expected = (&json!(-32601), &json!("notifications not supported"));
     assert_eq!((&error["code"], &error["message"]), expected);
-    let mut client = Client::open(&node).await;
-    let call =
-        json!({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["newHeads"]});
-    client.send(json!([call])).await;
-    let answer = client.next().await;
-    assert_eq!((&answer[0]["error"]["code"], &answer[0]["error"]["message"]), expected);
     // Without an executor there are no logs.
     let node = Node::start().await;
     let mut client = Client::open(&node).await;
@@ -336,4 +330,29 @@ async fn subscriptions_end_with_their_connection_and_with_the_node() {
         while let Some(Ok(_)) = client.0.next().await {}
     });
     closed.await.unwrap();
+}
+
+#[tokio::test]
+async fn a_batch_subscribes_with_one_response_before_the_events() {
+    let mut node = Node::start_evm().await;
+    let mut client = Client::open(&node).await;
+    let call = |id: u8, method: &str, params: Value| json!({"jsonrpc": "2.0", "id": id, "method": method, "params": params});
+    let batch = json!([
+        call(1, "eth_subscribe", json!(["newHeads"])),
+        call(2, "eth_subscribe", json!(["novelties"])),
+        call(3, "eth_subscribe", json!(["syncing"])),
+    ]);
+    client.send(batch).await;
+    let responses = client.next().await;
+    assert_eq!(responses[1]["error"]["code"], -32601, "{responses}");
+    let [heads, syncing] = [0, 2].map(|index| responses[index]["result"].as_str().unwrap());
+    // This subscription has its first event at once.
+    client.told(syncing).await;
+    node.block(Vec::new()).await;
+    assert_eq!(client.told(heads).await["number"], "0x1");
+
+    client.send(json!([call(4, "eth_unsubscribe", json!([heads]))])).await;
+    assert_eq!(client.next().await[0]["result"], true);
+    node.block(Vec::new()).await;
+    assert_eq!(client.call("eth_blockNumber", json!([])).await["result"], "0x2");
 }
