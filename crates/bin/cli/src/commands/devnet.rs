@@ -34,7 +34,7 @@ pub(crate) struct DevnetArgs {
     /// Safe, in the directory `rehearsal` by default. See docs/chain-owners/rehearse.md
     #[arg(long, conflicts_with_all = [
         "mode", "settle", "l1_chain_id", "validators", "attesters", "block_time", "rotation",
-        "epoch_windows", "executor", "fork", "fees", "load",
+        "epoch_windows", "l1_final_after", "executor", "fork", "fees", "load",
     ])]
     production: bool,
     /// Advance the clocks of L1 and all nodes of a running or stopped rehearsal, for example by 48h,

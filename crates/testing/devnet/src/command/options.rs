@@ -44,6 +44,10 @@ pub struct Options {
     /// these commands can occasionally make anvil 1.7.1 hang. [default: 31337]
     #[arg(long, value_name = "ID", value_parser = clap::value_parser!(u32).range(1..))]
     pub l1_chain_id: Option<u32>,
+    /// Number of L1 blocks after which a block is final, rounded up to an even number. L1 makes one
+    /// block per second. Raise it to try how an application waits for deposits. [default: 2]
+    #[arg(long, value_name = "BLOCKS", value_parser = clap::value_parser!(u16).range(2..=1_000))]
+    pub l1_final_after: Option<u16>,
     /// Number of validators. Tolerating one failure takes four validators in mode contract, and
     /// three in the modes with a majority quorum. [default: 4 in mode contract, 1 in mode single
     /// with --settle, otherwise 3]
@@ -190,7 +194,7 @@ impl Options {
             rotation,
             windows_per_epoch,
             l1_block_time_secs: 1,
-            l1_final_after: L1_FINAL_AFTER,
+            l1_final_after: self.l1_final_after.unwrap_or(L1_FINAL_AFTER),
             l1_behind: Duration::ZERO,
             keeps_l1: true,
             nodes,
