@@ -9,12 +9,13 @@ use alloy::{
 };
 use ande_contracts::CREATE2_FACTORY;
 use ande_primitives::fees::{AndeFees, FUND};
-use eyre::{Context as _, Result, ensure};
+use eyre::{Context as _, ContextCompat as _, Result, ensure};
 use serde::Serialize;
 use url::Url;
 
 use crate::{
     amount::format_tokens,
+    base_fee,
     provider::provider,
     send::Call,
     sender::{Sender, Step},
@@ -104,6 +105,27 @@ impl FeeFund {
         let (mut done, receipt) = self.send(Call::raw(CREATE2_FACTORY, input.into())).await?;
         done.state.extend(receipt.map(|_| format!("deployed the fee fund at {FUND}")));
         Ok(done)
+    }
+
+    /// Raises a base fee of zero to one wei, on a chain whose fees are on.
+    pub async fn raise_base_fee(self) -> Result<Outcome> {
+        let done = |state: &str| Ok(Outcome { state: state.into(), ..Outcome::default() });
+        if !base_fee::is_zero(&self.provider).await? {
+            return done("the base fee is already above zero");
+        }
+        let fees: serde_json::Value =
+            self.provider.raw_request("ande_getFees".into(), [(); 0]).await?;
+        ensure!(
+            !fees["pricing"].is_null(),
+            "fees are off, and a base fee would end free gas permanently; wait until `ande fees` \
+             shows a floor"
+        );
+        let key = self.sender.key().wrap_err(
+            "the transactions must reach one block together, so this command needs --key or \
+             --keystore, and has no dry run",
+        )?;
+        base_fee::raise(&self.provider, self.chain_id, key).await?;
+        done("raised the base fee to 1 wei")
     }
 
     /// Gives the fund `amount` wei.

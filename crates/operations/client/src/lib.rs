@@ -11,6 +11,7 @@
 
 pub mod address;
 pub mod amount;
+mod base_fee;
 pub mod committee;
 pub mod deployment;
 pub mod events;

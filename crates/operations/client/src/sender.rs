@@ -81,6 +81,14 @@ impl Sender {
         }
     }
 
+    /// Returns the key, if calls are sent.
+    pub(crate) fn key(&self) -> Option<&PrivateKeySigner> {
+        match &self.account {
+            Account::Key(key) => Some(key),
+            Account::DryRun(_) | Account::External { .. } => None,
+        }
+    }
+
     /// Returns whether calls are sent.
     pub const fn sends(&self) -> bool {
         matches!(self.account, Account::Key(_))

@@ -37,6 +37,8 @@ pub struct Plan {
     /// `config.fees` of a new chain with a bridge. With it, the genesis gets the fund's code and a
     /// gas limit of 100,000,000.
     pub fees: Option<serde_json::Value>,
+    /// Whether a new chain with a bridge has free gas, and a gas limit of 100,000,000.
+    pub free_gas: bool,
     /// Whether the validators of a new chain with fees enforce their inclusion lists.
     pub enforces_lists: bool,
     /// Further accounts in the genesis of a new chain, in the format of its `alloc`.
@@ -80,6 +82,7 @@ impl Default for Plan {
             bridge: false,
             attesters: 1,
             fees: None,
+            free_gas: false,
             enforces_lists: false,
             accounts: None,
             max_calldata_bytes: NodeSettings::local().max_calldata_bytes,
@@ -130,8 +133,16 @@ impl Plan {
             l2_chain_id: L2_CHAIN_ID,
             executor: self.executor,
             fork: self.fork,
-            gas_limit: if self.fees.is_some() { REACHABLE_GAS_LIMIT } else { LOCAL_GAS_LIMIT },
-            fees: self.fees.is_some().then_some(Fees::L1),
+            gas_limit: if self.fees.is_some() || self.free_gas {
+                REACHABLE_GAS_LIMIT
+            } else {
+                LOCAL_GAS_LIMIT
+            },
+            fees: self
+                .fees
+                .is_some()
+                .then_some(Fees::L1)
+                .or_else(|| self.free_gas.then_some(Fees::Free)),
             fee_schedule: self.fees,
             enforces_lists: self.enforces_lists,
             accounts: self.accounts,

@@ -37,7 +37,12 @@ impl FeeStatus {
     pub(super) async fn read(context: &Context) -> Option<Self> {
         let fees = tokio::time::timeout(READ_TIMEOUT, fee_summary(context, Vec::new())).await;
         let reads_l1 = context.services.l1.borrow().is_up();
-        Some(Self::new(&fees.ok()?.ok()?, context.started.elapsed(), reads_l1))
+        let mut status = Self::new(&fees.ok()?.ok()?, context.started.elapsed(), reads_l1);
+        if status.floor.is_some() && context.evm().is_ok_and(|evm| evm.next_base_fee() == 0) {
+            let what = "the base fee is zero, so some tools offer no tip and are rejected";
+            status.delays.push(Delay::new(what, "run `ande fees raise-base-fee`"));
+        }
+        Some(status)
     }
 
     fn new(fees: &Fees, uptime: Duration, reads_l1: bool) -> Self {

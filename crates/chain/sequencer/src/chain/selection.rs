@@ -54,7 +54,9 @@ impl Chain {
         let pool = &self.parts.pool;
         let select = |room| {
             let (room, mut has_gas) = (frame.rest_of(pool.room_within(room)), pace.gas_meter());
-            let is_free = base_fee == 0 && self.parts.config.ordering == Ordering::TipDescending;
+            let is_free = base_fee == 0
+                && !frame.rules.has_fees()
+                && self.parts.config.ordering == Ordering::TipDescending;
             let mut stays_free = frame.target_meter();
             let wanted = |it: &PooledTransaction| {
                 !is_censored(it)

@@ -31,6 +31,12 @@ pub(super) enum FundCommand {
         after_help = "Example:\n  ande fees deploy --network network.json --node https://rollup.example --key my.key"
     )]
     Deploy(SendArgs),
+    /// Raise the base fee from zero, after a chain with free gas has switched fees on
+    ///
+    /// Tools such as Hardhat Ignition offer no tip while the base fee is zero. Any account can do
+    /// this, once. It pays for half a block of gas.
+    #[command(after_help = "Example:\n  ande fees raise-base-fee --config node.toml --key my.key")]
+    RaiseBaseFee(SendArgs),
     /// Give the fee fund ether on the rollup; it pays refunds and cannot be taken back
     #[command(after_help = "Example:\n  ande fees sponsor 0.5 --config node.toml --key my.key")]
     Sponsor {
@@ -81,6 +87,7 @@ impl FundCommand {
     pub(super) async fn run(self, chain: &ChainArgs, output: Output) -> Result<()> {
         let done = match self {
             Self::Deploy(send) => send.open(chain).await?.deploy().await?,
+            Self::RaiseBaseFee(send) => send.open(chain).await?.raise_base_fee().await?,
             Self::Sponsor { amount, send } => send.open(chain).await?.sponsor(amount).await?,
             Self::Collect(args) => args.collect(chain).await?,
         };

@@ -2,6 +2,7 @@
 
 mod accounts;
 mod cheating;
+mod free_gas;
 pub(crate) mod fund;
 mod income;
 mod l1_price;
