@@ -6,7 +6,13 @@ import { chainFromDevnet, deposit, waitForDeposit, type AndeChain } from '@ande/
 import { createPublicClient, createTestClient, createWalletClient, defineChain, http } from 'viem'
 import { encodeAbiParameters, keccak256, parseEther, toHex } from 'viem'
 import type { Address, Chain, Hash, Hex, HttpTransport, PrivateKeyAccount } from 'viem'
-import type { PublicClient, TestClient, TransactionReceipt, WalletClient } from 'viem'
+import type {
+  JsonRpcAccount,
+  PublicClient,
+  TestClient,
+  TransactionReceipt,
+  WalletClient,
+} from 'viem'
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts'
 import { inject } from 'vitest'
 import { andeBinary, BLOCK_TIME, repository } from './process.mjs'
@@ -57,6 +63,10 @@ export type Devnet = {
   onL1(hash: Hash | Promise<Hash>): Promise<TransactionReceipt>
   /** Waits for a rollup transaction, and fails unless it succeeded. */
   onL2(hash: Hash | Promise<Hash>): Promise<TransactionReceipt>
+  /** Returns an L1 wallet that sends as any account, with ether for its gas. */
+  impersonate(address: Address): Promise<WalletClient<HttpTransport, Chain, JsonRpcAccount>>
+  /** Moves the clock of L1 by some days and an hour, which passes a deadline of whole days. */
+  skipDays(days: number): Promise<void>
   /** Runs `ande` and returns its standard output. */
   cli(...args: string[]): Promise<string>
 }
@@ -107,6 +117,19 @@ export function attachDevnet(dir: string): Devnet {
     return { address, privateKey, account, l1Wallet, l2Wallet }
   }
 
+  async function impersonate(address: Address) {
+    await anvil.impersonateAccount({ address })
+    if (!(await l1.getBalance({ address })))
+      await anvil.setBalance({ address, value: parseEther('1') })
+    return createWalletClient({ account: address, chain: l1Chain, transport })
+  }
+
+  async function skipDays(days: number): Promise<void> {
+    const { timestamp } = await l1.getBlock()
+    await anvil.setNextBlockTimestamp({ timestamp: timestamp + BigInt(days * 86_400 + 3_600) })
+    await anvil.mine({ blocks: 1 })
+  }
+
   const succeeded = (client: typeof l1 | typeof l2) => async (hash: Hash | Promise<Hash>) => {
     const receipt = await client.waitForTransactionReceipt({ hash: await hash })
     if (receipt.status !== 'success') throw new Error(`${receipt.transactionHash} reverted`)
@@ -116,7 +139,21 @@ export function attachDevnet(dir: string): Devnet {
     (await promisify(execFile)(andeBinary, args, { cwd: repository })).stdout
 
   const [onL1, onL2] = [succeeded(l1), succeeded(l2)]
-  return { dir, manifest, chain, l1Chain, l1, l2, anvil, newUser, onL1, onL2, cli }
+  return {
+    dir,
+    manifest,
+    chain,
+    l1Chain,
+    l1,
+    l2,
+    anvil,
+    newUser,
+    onL1,
+    onL2,
+    impersonate,
+    skipDays,
+    cli,
+  }
 }
 
 /** Returns a new key. The shared devnet's proposers leave out the transactions of a censored key. */

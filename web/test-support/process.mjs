@@ -20,7 +20,7 @@ const OFFSETS = 10
 /**
  * Starts a devnet with short epochs in a temporary directory, and waits until it is healthy.
  *
- * @param {{ validators: number, attesters?: number, epochWindows?: number, env?: Record<string, string> }} options
+ * @param {{ validators: number, attesters?: number, epochWindows?: number, l1FinalAfter?: number, env?: Record<string, string> }} options
  * @returns {Promise<{ dir: string, stop: () => Promise<void> }>}
  */
 export async function startDevnet(options) {
@@ -37,7 +37,10 @@ export async function startDevnet(options) {
   }
 }
 
-async function start({ validators, attesters = 1, epochWindows = 4, env }, offset) {
+async function start(
+  { validators, attesters = 1, epochWindows = 4, l1FinalAfter = 2, env },
+  offset,
+) {
   const dir = mkdtempSync(join(tmpdir(), 'ande-web-'))
   const flags = {
     dir,
@@ -46,6 +49,7 @@ async function start({ validators, attesters = 1, epochWindows = 4, env }, offse
     'port-offset': offset,
     'block-time': `${BLOCK_TIME}ms`,
     'l1-chain-id': 900,
+    'l1-final-after': l1FinalAfter,
     rotation: 10,
     'epoch-windows': epochWindows,
     // This ends the devnet even if the test runner is killed.

@@ -154,8 +154,9 @@ export function chainFromDevnet(devnet: unknown, options: { blockTime?: number }
  */
 export async function chainFromNode(
   rpcUrl: string,
-  { name, contracts }: { name?: string; contracts?: L1Contracts } = {},
+  options: { name?: string; contracts?: L1Contracts; deploymentBlock?: number } = {},
 ): Promise<AndeChain> {
+  const { name, contracts, deploymentBlock } = options
   const client = createClient({ transport: http(validUrl('rpcUrl', rpcUrl, 'http')) })
   try {
     const { chain, l1 } = await getNodeStatus(client)
@@ -164,7 +165,7 @@ export async function chainFromNode(
       id: chain.l2_chain_id,
       blockTime: chain.block_time_ms,
       rpcUrl,
-      l1: l1 && contracts ? { chainId: l1.chain_id, contracts } : undefined,
+      l1: l1 && contracts ? { chainId: l1.chain_id, contracts, deploymentBlock } : undefined,
     })
   } catch (error) {
     const explained = explainError(error)

@@ -1,6 +1,7 @@
 import { claimWithdrawal, getWithdrawalStatus, waitForWithdrawal } from './bridge/claim.js'
 import { deposit, getDepositStatus, retryDeposit, waitForDeposit } from './bridge/deposit.js'
 import { getDeposits, getWithdrawals } from './bridge/history.js'
+import { getProposal } from './bridge/proposal.js'
 import { sendMessageToL1, sendMessageToL2 } from './bridge/sendMessage.js'
 import { getBridgeState, getBridgeTrust } from './bridge/state.js'
 import { createTokenPair, deployL2Token, getTokenMetadata } from './bridge/tokens.js'
@@ -15,12 +16,13 @@ import { waitForForcedTransaction } from './forced.js'
 import { getBatches, getFees, getNodeStatus, getSchedule, getValidatorSet } from './node.js'
 import { sendAndWait } from './send.js'
 import { depositToPool, endPool, getPool, getPoolPosition, getPools } from './staking/pools.js'
-import { redeemFromPool } from './staking/pools.js'
+import { filterPools, redeemFromPool } from './staking/pools.js'
 import { claimReward, getRewards } from './staking/rewards.js'
 import { addStake, exitValidator, registerValidator, withdrawStake } from './staking/stake.js'
 import { getStakeStatus, getStakingInfo, getValidators } from './staking/validators.js'
 
 const publicL1 = {
+  filterPools,
   getBridgeState,
   getBridgeTrust,
   getDeposits,
@@ -32,6 +34,7 @@ const publicL1 = {
   getPool,
   getPoolPosition,
   getPools,
+  getProposal,
   getRewards,
   getStakeStatus,
   getStakingInfo,

@@ -56,7 +56,10 @@ const PRUNED = 4444
 /** The ways in which clients report a call that failed in the EVM. */
 const EVM_FAILURE = /revert|EVM error|out of gas|invalid (opcode|jump)|stack (underflow|limit)/i
 
-type Link = { name?: unknown; code?: unknown; data?: unknown; raw?: unknown; message?: unknown }
+/** The ways in which providers report a rate limit. Their codes also stand for other limits. */
+const RATE_LIMIT = /rate.?limit|too many requests|request (limit|rate)|compute units|per second/i
+
+type Link = Partial<Record<'name' | 'code' | 'status' | 'data' | 'raw' | 'message', unknown>>
 
 /** Returns an error and its causes, outermost first. */
 export function causesOf(error: unknown): Link[] {
@@ -72,6 +75,13 @@ export function causesOf(error: unknown): Link[] {
 export function isRevert(error: unknown): boolean {
   const innermost = causesOf(error).at(-1)
   return innermost?.code === 3 || EVM_FAILURE.test(String(innermost?.message))
+}
+
+/** Returns whether an endpoint rejected a request only because it has received too many. */
+export function isRateLimit(error: unknown): boolean {
+  const links = causesOf(error)
+  const hasCode = links.some(({ code, status }) => code === 429 || status === 429)
+  return hasCode || (!isRevert(error) && RATE_LIMIT.test(String(links.at(-1)?.message)))
 }
 
 /** Turns any error of viem, a wallet or a contract into an {@link AndeError}. */
@@ -105,6 +115,11 @@ export function explainError(error: unknown): AndeError {
   ) {
     const message = 'The account has too little ether for the amount and the gas. Add ether to it.'
     return explained('insufficient-funds', message)
+  }
+  if (isRateLimit(error)) {
+    const message =
+      'The RPC endpoint has received too many requests. Wait, or use another endpoint.'
+    return explained('unreachable', message)
   }
   if (named('HttpRequestError', 'WebSocketRequestError', 'SocketClosedError', 'TimeoutError')) {
     const message = 'The RPC endpoint does not respond. Check its URL, or use another endpoint.'

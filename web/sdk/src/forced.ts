@@ -4,11 +4,17 @@ import { findL1Contract, type AndeChain, type L1Client, type L2Client } from './
 import { AndeError } from './errors.js'
 import { consensusAbi, sequencerCoordinatorAbi } from './generated/abis.js'
 import { requestNode } from './node.js'
+import { getL1Status, waitingForBlock, waitingForFinality, type UnqueuedStatus } from './queue.js'
 import { contractAt, l1Contract, type Call } from './utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from './utils/sender.js'
-import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from './utils/status.js'
 import type { Status, WaitParameters } from './utils/status.js'
-import { formatDate, formatDuration, printable } from './utils/text.js'
+import { formatDate, printable } from './utils/text.js'
+import {
+  findReceipt,
+  waitTracked,
+  type OriginParameter,
+  type Tracked,
+} from './utils/transaction.js'
 import { invalid } from './utils/validate.js'
 
 const MAX_FORCED_BYTES = 32_768
@@ -101,7 +107,7 @@ function checkTransaction(serialized: Hex, chainId: number): void {
   }
 }
 
-type Queued = {
+type Queued = Tracked & {
   /** The position in the forced queue. */
   index: bigint
   /** The hash of the rollup transaction. */
@@ -111,7 +117,7 @@ type Queued = {
 }
 
 export type ForcedStatus =
-  | Status<'waiting-for-l1' | 'reverted'>
+  | UnqueuedStatus
   | Status<'waiting-for-finality' | 'waiting-for-block', Queued>
   /** `succeeded` is `false` if the transaction reverted, and `null` if the node lacks its receipt. */
   | Status<'included', Queued & { blockNumber: bigint; succeeded: boolean | null }>
@@ -124,7 +130,7 @@ const REMEDIES: Record<string, string> = {
   'nonce too high': 'It can still run later. Send the earlier nonces, and then this one again.',
 }
 
-export type GetForcedStatusParameters = {
+export type GetForcedStatusParameters = OriginParameter & {
   l2Client: L2Client
   /** The L1 transaction that queued the rollup transaction. */
   hash: Hash
@@ -132,14 +138,11 @@ export type GetForcedStatusParameters = {
 
 export async function getForcedStatus(
   client: L1Client,
-  { l2Client, hash }: GetForcedStatusParameters,
+  parameters: GetForcedStatusParameters,
 ): Promise<ForcedStatus> {
-  const receipt = await findReceipt(client, hash)
-  if (!receipt) return waitingForL1(client)
-  if (receipt.status !== 'success') {
-    const description = 'The L1 transaction reverted and queued nothing. Send it again.'
-    return { status: 'reverted', description, seconds: null }
-  }
+  const sent = await getL1Status(client, parameters)
+  if (sent.status !== 'succeeded') return sent
+  const [{ l2Client }, { hash, origin, receipt }] = [parameters, sent]
   const { address } = await currentCoordinator(client, l2Client.chain)
   // A replaced coordinator hands its entries over under the same indices.
   const original = findL1Contract(l2Client.chain, 'coordinator')?.address ?? address
@@ -153,22 +156,19 @@ export async function getForcedStatus(
     throw new AndeError('invalid-input', message)
   }
   const { index, rawTx, deadline } = event.args
-  const queued = { index, transactionHash: keccak256(rawTx), deadline: Number(deadline) }
+  const transactionHash = keccak256(rawTx)
+  const queued = { hash, origin, index, transactionHash, deadline: Number(deadline) }
 
   type Response = { status: string; reason: string | null; blockNumber: number | null }
   const found = await requestNode<Response | null>(l2Client, 'ande_forcedTransaction', `${index}`)
   // A block can take the transaction from the mempool at any time. The queue then skips it.
-  const executed = await findReceipt(l2Client, queued.transactionHash)
+  const executed = await findReceipt(l2Client, transactionHash)
   if (executed) return included(queued, executed.blockNumber, executed.status === 'success')
-  if (!found) {
-    const seconds = await secondsToFinality(client, receipt.blockNumber)
-    const description = `The L1 block becomes final in about ${formatDuration(seconds)}.`
-    return { status: 'waiting-for-finality', description, seconds, ...queued }
-  }
+  if (!found) return { ...(await waitingForFinality(client, receipt.blockNumber)), ...queued }
   if (found.blockNumber === null) {
-    const description = `The next block with space includes it, by ${formatDate(deadline)} at the latest.`
-    const seconds = Math.ceil(l2Client.chain.blockTime / 1000)
-    return { status: 'waiting-for-block', description, seconds, ...queued }
+    const waiting = await waitingForBlock(l2Client)
+    const limit = `From ${formatDate(deadline)}, L1 rejects batches that omit it.`
+    return { ...waiting, description: `${waiting.description} ${limit}`, ...queued }
   }
   const blockNumber = BigInt(found.blockNumber)
   if (found.status === 'included') return included(queued, blockNumber, null)
@@ -196,5 +196,7 @@ export function waitForForcedTransaction(
   client: L1Client,
   parameters: WaitForForcedParameters,
 ): Promise<Exclude<ForcedStatus, { status: `waiting-${string}` }>> {
-  return waitWhileWaiting(client, parameters, () => getForcedStatus(client, parameters))
+  return waitTracked(client, parameters, (known) =>
+    getForcedStatus(client, { ...parameters, ...known }),
+  )
 }

@@ -82,7 +82,13 @@ export {
   type WalletActionsL1,
   type WalletActionsL2,
 } from './decorators.js'
-export { AndeError, explainError, type AndeErrorKind, type ContractError } from './errors.js'
+export {
+  AndeError,
+  explainError,
+  isRateLimit,
+  type AndeErrorKind,
+  type ContractError,
+} from './errors.js'
 export {
   claimExitItem,
   getExitItems,
@@ -118,6 +124,7 @@ export {
   getNodeStatus,
   getSchedule,
   getValidatorSet,
+  stalledSeconds,
   type Batch,
   type Fees,
   type NodeStatus,
@@ -128,6 +135,7 @@ export { sendAndWait, type SendAndWaitParameters } from './send.js'
 export {
   depositToPool,
   endPool,
+  filterPools,
   getPool,
   getPoolPosition,
   getPools,
@@ -168,8 +176,18 @@ export {
   type Validator,
 } from './staking/validators.js'
 export type { Message, MessageId } from './bridge/message.js'
-export type { Proposal } from './bridge/proposal.js'
+export { getProposal, type Proposal } from './bridge/proposal.js'
 export type { BridgeCapabilities, Debt, Notice } from './compat/bridge.js'
 export * from './generated/abis.js'
 export type { Page, SearchParameters } from './utils/logs.js'
+export { retryRateLimited } from './utils/rateLimit.js'
 export type { Status, WaitParameters } from './utils/status.js'
+export {
+  confirmTransaction,
+  getOrigin,
+  getTransactionStatus,
+  type ConfirmTransactionParameters,
+  type Origin,
+  type Tracked,
+  type TransactionStatus,
+} from './utils/transaction.js'

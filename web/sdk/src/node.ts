@@ -1,4 +1,6 @@
 import type { Address, Client, Hash, Hex } from 'viem'
+import { explainError } from './errors.js'
+import { formatDuration } from './utils/text.js'
 import { validInteger } from './utils/validate.js'
 
 /** Sends a request for one of the node's own methods, which `docs/openrpc.json` specifies. */
@@ -12,6 +14,8 @@ export function requestNode<result>(
 
 /** The main fields of `ande_status`, under the node's names. */
 export type NodeStatus = {
+  /** The node's clock, in Unix milliseconds. */
+  time_ms: number
   mode: string
   ready: boolean
   draining: boolean
@@ -20,7 +24,11 @@ export type NodeStatus = {
   chain: {
     l2_chain_id: number
     genesis_hash: Hash
+    /** The hard fork of the latest block, such as `osaka`. */
+    fork: string | null
     block_time_ms: number
+    /** The longest time between two blocks of a chain that runs. */
+    heartbeat_ms: number
     latest: number
     safe: number
     finalized: number
@@ -28,9 +36,15 @@ export type NodeStatus = {
   consensus: { phase: string; height: number; epoch: number; proposer: Address | null }
   /**
    * The present validator set. `objections` counts a member's blocks that left out a transaction of
-   * this node's inclusion list since the node started. Only a validator's node has it.
+   * this node's inclusion list since the node started. Only a validator's node has it, and
+   * `connected`.
    */
-  validators: { id: number; signer: Address; objections?: number | null }[] | null
+  validators:
+    { id: number; signer: Address; connected?: boolean; objections?: number | null }[] | null
+  /** The last ten blocks, newest first, with the signers of this node's certificates. */
+  blocks: { height: number; timestamp_ms: number; signers: Address[] }[]
+  /** The hard forks and changes of parameters that are scheduled. Times are Unix seconds. */
+  forks: { upgrades: { fork: string; time: number; changes: string[] }[] }
   /** Is `null` on a chain that does not settle on L1. */
   l1: {
     up: boolean
@@ -46,6 +60,31 @@ export type NodeStatus = {
 
 export function getNodeStatus(client: Client): Promise<NodeStatus> {
   return requestNode(client, 'ande_status')
+}
+
+/** Like `getNodeStatus`, but returns `null` for an endpoint that lacks the method, as a wallet's may. */
+export function findNodeStatus(client: Client): Promise<NodeStatus | null> {
+  return getNodeStatus(client).catch((error: unknown) => {
+    if (explainError(error).kind === 'unreachable') throw error
+    return null
+  })
+}
+
+/** A chain has stalled after three heartbeats without a block, but not before this time. */
+const MIN_STALL_MS = 10_000
+
+/** Returns the seconds since the node's latest block if the chain has stalled, and otherwise `null`. */
+export function stalledSeconds({ time_ms, blocks, chain }: NodeStatus): number | null {
+  const age = time_ms - (blocks[0]?.timestamp_ms ?? time_ms)
+  return age > Math.max(3 * chain.heartbeat_ms, MIN_STALL_MS) ? Math.floor(age / 1000) : null
+}
+
+/** Returns a sentence that reports a stall, or `null` while the chain runs. */
+export async function readStall(client: Client): Promise<string | null> {
+  const status = await findNodeStatus(client)
+  const seconds = status && stalledSeconds(status)
+  if (seconds === null) return null
+  return `The rollup's node has had no new block for ${formatDuration(seconds)}, so the wait is unknown.`
 }
 
 /** The frozen validator set of an epoch. A weight is the stake in whole tokens. */

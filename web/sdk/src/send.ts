@@ -1,9 +1,10 @@
 import { isHash } from 'viem'
 import type { Account, SendTransactionParameters, TransactionReceipt } from 'viem'
 import { parseAccount } from 'viem/accounts'
-import { sendTransaction, sendTransactionSync, waitForTransactionReceipt } from 'viem/actions'
+import { sendTransaction, sendTransactionSync } from 'viem/actions'
 import type { AndeChain, L2Client } from './chain.js'
 import { causesOf, explainError } from './errors.js'
+import { waitForReceipt } from './utils/transaction.js'
 
 /** The error code of EIP-7966 for a transaction that is in the mempool, but not in a block yet. */
 const NOT_YET_INCLUDED = 4
@@ -24,7 +25,7 @@ export async function sendAndWait(
 ): Promise<TransactionReceipt> {
   const account = parameters.account ?? client.account
   const poll = (hash: `0x${string}`) =>
-    waitForTransactionReceipt(client, { hash, pollingInterval: client.chain.blockTime / 2 })
+    waitForReceipt(client, { hash, pollingInterval: Math.ceil(client.chain.blockTime / 2) })
   try {
     if (!account || parseAccount(account).type !== 'local') {
       return await poll(await sendTransaction(client, parameters as never))

@@ -1,6 +1,6 @@
 // These tests stop the chain and move the clock of L1, so they have their own devnet and run in order.
 import * as sdk from '@ande/sdk'
-import { createPublicClient, createWalletClient, erc20Abi, http, parseEther } from 'viem'
+import { createPublicClient, erc20Abi, http, parseEther } from 'viem'
 import { toFunctionSelector, toHex, zeroAddress } from 'viem'
 import type { Address, Hash } from 'viem'
 import { generatePrivateKey, privateKeyToAccount } from 'viem/accounts'
@@ -13,7 +13,17 @@ import { deployReceiver, expectFailure, present } from './support.js'
 const [ONE, DAY] = [parseEther('1'), 86_400]
 const { dir, stop } = await startDevnet({ validators: 1 })
 const devnet = attachDevnet(dir)
-const { chain: targetChain, anvil, l1, manifest, newUser, onL1, onL2 } = devnet
+const {
+  chain: targetChain,
+  anvil,
+  l1,
+  manifest,
+  newUser,
+  onL1,
+  onL2,
+  impersonate,
+  skipDays,
+} = devnet
 const [validator, attester] = [present(manifest.validators[0]), present(manifest.attesters[0])]
 /** The attester's node keeps serving the state after the only validator has stopped. */
 const l2Client = createPublicClient({ chain: targetChain, transport: http(attester.rpc) })
@@ -25,18 +35,6 @@ afterAll(async () => {
 
 const tokensOf = (owner: Address, address = manifest.token) =>
   l1.readContract({ address, abi: erc20Abi, functionName: 'balanceOf', args: [owner] })
-
-async function skipDays(days: number) {
-  const { timestamp } = await l1.getBlock()
-  // The extra hour puts the next block safely beyond a deadline of whole days.
-  await anvil.setNextBlockTimestamp({ timestamp: timestamp + BigInt(days * DAY + 3_600) })
-  await anvil.mine({ blocks: 1 })
-}
-
-async function impersonate(address: Address) {
-  await anvil.impersonateAccount({ address })
-  return createWalletClient({ account: address, chain: devnet.l1Chain, transport: http() })
-}
 
 const [holder, saver, payer] = await Promise.all([
   newUser({ l2: 5n * ONE }),
@@ -312,10 +310,15 @@ describe('after the chain has stalled', () => {
         args,
       }),
     )
-    expect(await sdk.getPool(l1, target)).toMatchObject({
+    const staked = await sdk.getPool(l1, target)
+    expect(staked).toMatchObject({
       status: 'staked',
+      slash: null,
       validator: { stake: bond + amount },
     })
+    const { unbondingDelay } = await sdk.getStakingInfo(l1, { targetChain })
+    expect(staked.longestWait).toBe(present(staked.seconds) + 30 * DAY + unbondingDelay)
+    expect(await sdk.filterPools(l1, { targetChain, addresses: [token, pool] })).toEqual([pool])
     await expectFailure(sdk.endPool(l1Wallet, target), 'reverted', /possible from/)
 
     await skipDays(1)

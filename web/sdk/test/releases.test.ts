@@ -32,7 +32,9 @@ const abi: Abi = [
   ...sdk.limitedBridgeAbi,
   ...sdk.adminAbi,
   ...sdk.exitAbi,
-  ...sdk.consensusAbi.filter((item) => item.type === 'function' && item.name === 'launched'),
+  ...sdk.consensusAbi.filter(
+    (item) => item.type === 'function' && /^(launched|paused)$/.test(item.name),
+  ),
 ]
 
 function transportOf(contracts: Record<Address, Script>, more: Methods = {}) {
@@ -62,7 +64,7 @@ const l1Of = (bridge: Script, others: Record<Address, Script> = {}) =>
   createClient({
     transport: transportOf({
       [BRIDGE]: bridge,
-      [CONSENSUS]: { launched: true },
+      [CONSENSUS]: { launched: true, paused: [0, 0n] },
       [ADMIN]: { openProposal: [proposal, BigInt(NOW + 13 * DAY), BigInt(NOW + 29 * DAY)] },
       [EXIT]: { exited: false, exitedWrapped: false, recipientOf: zeroAddress },
       ...others,
@@ -144,7 +146,8 @@ describe('the state', () => {
     })
     const later = await stateOf({ ...current, endsAt: current.endsAt - 1n })
     expect(later.recordsOverdueSince).toBe(NOW - 21 * DAY - 1)
-    expect((await stateOf(current, { [CONSENSUS]: { launched: false } })).cap).toBeNull()
+    const stopped = await stateOf(current, { [CONSENSUS]: { launched: false, paused: [2, 9n] } })
+    expect(stopped).toMatchObject({ cap: null, batchesPausedUntil: 9 })
   })
 
   test('of v0.3.0 has a pause, a limit and an end after 30 days', async () => {

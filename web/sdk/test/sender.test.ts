@@ -41,6 +41,7 @@ test.each<[string, Rule, bigint[]]>([
   const word = (value: bigint) => toHex(value, { size: 32 })
   const request = async ({ method, params }: { method: string; params?: unknown }) => {
     if (method === 'eth_getTransactionReceipt') return { status: '0x1' }
+    if (method === 'eth_getTransactionByHash') return null
     if (method === 'eth_getBlockByNumber') return {}
     if (method !== 'eth_call' && method !== 'eth_sendTransaction') return toHex(sepolia.id)
     const call = decodeFunctionData({ abi: erc20Abi, data: (params as [{ data: Hex }])[0].data })

@@ -2,9 +2,9 @@
 import { formatEther, isAddressEqual, type Address, type Client } from 'viem'
 import { getChainId, getCode } from 'viem/actions'
 import { gateAddress, type L2Client } from '../chain.js'
-import { AndeError, describeStrike, explainError, isRevert, NOT_LAUNCHED } from '../errors.js'
+import { AndeError, describeStrike, isRevert, NOT_LAUNCHED } from '../errors.js'
 import { bridgeAbi, gateAbi } from '../generated/abis.js'
-import { getNodeStatus } from '../node.js'
+import { findNodeStatus } from '../node.js'
 import { contractAt, ethCall } from '../utils/contract.js'
 import { formatDate } from '../utils/text.js'
 import type { BridgeState } from './state.js'
@@ -111,10 +111,7 @@ export async function checkRoute(
     gate.read('bridge'),
     gate.read('otherChainId'),
     getChainId(l1Client),
-    // A wallet's endpoint need not serve the status.
-    getNodeStatus(l2Client).catch((error: unknown) => {
-      if (explainError(error).kind === 'unreachable') throw error
-    }),
+    findNodeStatus(l2Client),
   ])
   if (!isAddressEqual(named, bridge) || wanted !== BigInt(connected)) {
     throw new AndeError(

@@ -17,10 +17,15 @@ const debt = (collectable: bigint) => ({
   collectable,
 })
 
+const unposted = { isLaunched: true, batchesPausedUntil: null, stall: null }
+
 type Case = Partial<Omit<WithdrawalFacts, 'bridge'> & WithdrawalFacts['bridge']>
 
 test.each<[string, number | null, Case]>([
-  ['waiting-for-batch', 60, { isPosted: false }],
+  ['waiting-for-batch', 60, { unposted }],
+  ['waiting-for-batch', 760, { unposted: { ...unposted, batchesPausedUntil: 1_700 } }],
+  ['waiting-for-batch', null, { unposted: { ...unposted, isLaunched: false } }],
+  ['waiting-for-batch', null, { unposted: { ...unposted, stall: 'No block.' } }],
   ['waiting-for-record', 60, {}],
   ['waiting-for-record', 560, { pausedUntil: 1_500 }],
   ['waiting-for-record', null, { struckAt: 900 }],
@@ -47,6 +52,6 @@ test.each<[string, number | null, Case]>([
     hasMoved: false,
     ...facts,
   }
-  const defaults = { message, isPosted: true, record: null, isClaimed: false, debt: null }
+  const defaults = { message, unposted: null, record: null, isClaimed: false, debt: null }
   expect(withdrawalStatusOf({ ...defaults, ...facts, bridge })).toMatchObject({ status, seconds })
 })

@@ -5,32 +5,40 @@ import { collectCall, isClaimed, readCondition, readDebt } from '../compat/bridg
 import type { Condition, Debt } from '../compat/bridge.js'
 import { AndeError } from '../errors.js'
 import { bridgeAbi, gateAbi } from '../generated/abis.js'
-import { requestNode } from '../node.js'
+import { readStall, requestNode } from '../node.js'
+import { readPosting, type Posting } from '../posting.js'
 import { chainTime, unlessReverted, type Contract } from '../utils/contract.js'
 import { withSender, type AccountParameter, type SendingClient } from '../utils/sender.js'
-import { findReceipt, waitWhileWaiting, type Status, type WaitParameters } from '../utils/status.js'
+import type { Status, WaitParameters } from '../utils/status.js'
 import { DAY, formatDate, formatDuration } from '../utils/text.js'
+import { getTransactionStatus, waitTracked } from '../utils/transaction.js'
+import type { FailedStatus, Tracked } from '../utils/transaction.js'
 import { ENDED } from './checks.js'
 import { numberIn, parseMessage, tokenRecipient, validNumber } from './message.js'
 import type { Message, MessageId, RpcMessage } from './message.js'
 import { bridgeOf } from './state.js'
 
+const HALTED = 'The chain is halted, so the wait is unknown. A relaunch can undo the withdrawal.'
+
 type Sent = { number: bigint; message: Message }
 type Proof = { batchIndex: bigint; proof: readonly Hash[] }
 
-/** The status of ether, tokens or a message on the way from the rollup to L1. */
-export type WithdrawalStatus =
-  | Status<'waiting-for-block' | 'reverted'>
+type SentStatus =
   | Status<'waiting-for-batch' | 'waiting-for-record', Sent>
   | Status<'waiting-for-delay' | 'waiting-for-unpause', Sent & { readyAt: number }>
   | Status<'ready-to-claim', Sent & Proof>
   | Status<'waiting-for-limit' | 'ready-to-collect', Sent & { debt: Debt }>
   | Status<'claimed' | 'bridge-ended' | 'bridge-moved', Sent>
 
+/** The status of ether, tokens or a message on the way from the rollup to L1. */
+export type WithdrawalStatus =
+  Status<'waiting-for-block', Tracked> | FailedStatus | (SentStatus & Partial<Tracked>)
+
 /** The facts from both chains that determine a withdrawal's status. */
 export type WithdrawalFacts = {
   message: Message
-  isPosted: boolean
+  /** What the next batch depends on; `null` if a batch on L1 contains the message. */
+  unposted: (Posting & { stall: string | null }) | null
   /** The record on L1 that contains the message. */
   record: (Proof & { readyAt: number }) | null
   isClaimed: boolean
@@ -38,8 +46,8 @@ export type WithdrawalFacts = {
   bridge: Omit<Condition, 'consensus'> & { now: number }
 }
 
-export function withdrawalStatusOf(facts: WithdrawalFacts): WithdrawalStatus {
-  const { message, record, debt } = facts
+export function withdrawalStatusOf(facts: WithdrawalFacts): SentStatus {
+  const { message, unposted, record, debt } = facts
   const { now, delay, struckAt, pausedUntil, hasEnded, hasMoved } = facts.bridge
   const sent = { number: message.number, message }
   const report = <name extends string>(status: name, description: string, seconds?: number) => ({
@@ -85,13 +93,20 @@ export function withdrawalStatusOf(facts: WithdrawalFacts): WithdrawalStatus {
     const description =
       `The guardian stopped new records at ${formatDate(struckAt)}, so it waits until that ` +
       `strike is lifted. ${then}`
-    return report(facts.isPosted ? 'waiting-for-record' : 'waiting-for-batch', description)
+    return report(unposted ? 'waiting-for-batch' : 'waiting-for-record', description)
   }
-  // A pause also stops records, so the delay cannot start before its end.
-  const seconds = Math.max(0, pausedUntil - now) + delay
-  return facts.isPosted
-    ? report('waiting-for-record', `It waits for the attesters' record on L1. ${then}`, seconds)
-    : report('waiting-for-batch', `It waits for a batch and its record on L1. ${then}`, seconds)
+  // A pause of the bridge also stops records, so the delay cannot start before its end.
+  const seconds = Math.max(now, pausedUntil, unposted?.batchesPausedUntil ?? 0) - now + delay
+  if (!unposted) {
+    const description = `It waits for the attesters' record on L1. ${then}`
+    return report('waiting-for-record', description, seconds)
+  }
+  const waits = `It waits for a batch and its record on L1. ${then}`
+  const obstacle = unposted.isLaunched ? unposted.stall : HALTED
+  if (obstacle) return report('waiting-for-batch', `${waits} ${obstacle}`)
+  const until = unposted.batchesPausedUntil
+  const pause = until ? ` The guardian has paused batches until ${formatDate(until)}.` : ''
+  return report('waiting-for-batch', waits + pause, seconds)
 }
 
 export type GetWithdrawalStatusParameters = MessageId & { l2Client: L2Client }
@@ -101,45 +116,49 @@ export async function getWithdrawalStatus(
   client: L1Client,
   parameters: GetWithdrawalStatusParameters,
 ): Promise<WithdrawalStatus> {
-  const { l2Client, hash } = parameters
-  const bridge = bridgeOf(client, l2Client.chain)
-  const condition = await readCondition(client, bridge.address)
-  let number: bigint
-  if (hash === undefined) number = validNumber(parameters.number)
-  else {
-    const receipt = await findReceipt(l2Client, hash)
-    if (!receipt) {
-      const description = 'The transaction is not in a rollup block yet.'
-      return { status: 'waiting-for-block', description, seconds: condition.delay }
-    }
-    if (receipt.status !== 'success') {
-      const description = 'The transaction reverted and withdrew nothing. Send it again.'
-      return { status: 'reverted', description, seconds: null }
-    }
-    const logs = receipt.logs.filter((log) => isAddressEqual(log.address, gateAddress))
-    number = numberIn(parseEventLogs({ abi: gateAbi, eventName: 'Sent', logs }), parameters)
-  }
-
-  type Response = { message: RpcMessage; state: string; claim: Hex | null }
-  const found = await requestNode<Response | null>(l2Client, 'ande_getMessageProof', `${number}`)
-  if (!found && hash !== undefined) {
-    // Behind a load balancer, this node can be a block behind the one that had the receipt.
-    const description = "The node does not have the transaction's block yet."
-    return { status: 'waiting-for-block', description, seconds: condition.delay }
-  }
-  if (!found) {
+  const { l2Client } = parameters
+  if (parameters.hash === undefined) {
+    const number = validNumber(parameters.number)
+    const status = await sentStatus(client, l2Client, number)
+    if (status) return status
     const message = `The rollup has no withdrawal ${number}. Check the number.`
     throw new AndeError('invalid-input', message)
   }
+  const sent = await getTransactionStatus(l2Client, parameters)
+  if (sent.status !== 'succeeded') return sent
+  const { hash, origin, receipt } = sent
+  const logs = receipt.logs.filter((log) => isAddressEqual(log.address, gateAddress))
+  const number = numberIn(parseEventLogs({ abi: gateAbi, eventName: 'Sent', logs }), parameters)
+  const status = await sentStatus(client, l2Client, number)
+  if (status) return { ...status, hash, origin }
+  // Behind a load balancer, this node can be a block behind the one that had the receipt.
+  const description = "The node does not have the transaction's block yet."
+  return { status: 'waiting-for-block', description, seconds: null, hash, origin }
+}
+
+/** Returns `null` if the node does not know the withdrawal. */
+async function sentStatus(
+  client: L1Client,
+  l2Client: L2Client,
+  number: bigint,
+): Promise<SentStatus | null> {
+  const bridge = bridgeOf(client, l2Client.chain)
+  const condition = await readCondition(client, bridge.address)
+  type Response = { message: RpcMessage; state: string; claim: Hex | null }
+  const found = await requestNode<Response | null>(l2Client, 'ande_getMessageProof', `${number}`)
+  if (!found) return null
   const message = parseMessage(found.message)
-  const [now, claimed, record] = await Promise.all([
+  const [now, claimed, record, unposted] = await Promise.all([
     chainTime(client),
     isClaimed(client, bridge.address, message),
     found.claim && readRecord(bridge, found.claim),
+    found.state === 'sent'
+      ? Promise.all([readPosting(client, condition.consensus), readStall(l2Client)])
+      : null,
   ])
   return withdrawalStatusOf({
     message,
-    isPosted: found.state !== 'sent',
+    unposted: unposted && { ...unposted[0], stall: unposted[1] },
     record,
     isClaimed: claimed,
     debt: claimed ? await debtAfter(client, bridge.address, message) : null,
@@ -180,7 +199,9 @@ export function waitForWithdrawal(
   client: L1Client,
   parameters: WaitForWithdrawalParameters,
 ): Promise<Exclude<WithdrawalStatus, { status: `waiting-${string}` }>> {
-  return waitWhileWaiting(client, parameters, () => getWithdrawalStatus(client, parameters))
+  return waitTracked(client, parameters, (known) =>
+    getWithdrawalStatus(client, { ...parameters, ...known }),
+  )
 }
 
 export type ClaimWithdrawalParameters = AccountParameter & GetWithdrawalStatusParameters

@@ -5,12 +5,12 @@ import { AndeError } from '../errors.js'
 import { withFeeMargin } from '../forced.js'
 import { bridgeAbi, gateAbi, tokenBridgeAbi } from '../generated/abis.js'
 import { requestNode } from '../node.js'
+import { getL1Status, waitingForBlock, waitingForFinality, type UnqueuedStatus } from '../queue.js'
 import { contractAt } from '../utils/contract.js'
 import { requireEther, withRollupSender, withSender } from '../utils/sender.js'
 import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
-import { findReceipt, secondsToFinality, waitingForL1, waitWhileWaiting } from '../utils/status.js'
 import type { Status, WaitParameters } from '../utils/status.js'
-import { formatDuration } from '../utils/text.js'
+import { waitTracked, type Tracked } from '../utils/transaction.js'
 import { validAddress, validAmount } from '../utils/validate.js'
 import { checkAcceptsEther, checkDeposit, checkRecipient, checkRoute } from './checks.js'
 import { checkEtherCap, checkTokenCap, checkTokenRecipient, ENDED } from './checks.js'
@@ -67,12 +67,13 @@ export function deposit(client: SendingClient, parameters: DepositParameters): P
 
 type Arrived = { number: bigint; message: Message; blockNumber: bigint; transactionHash: Hash }
 
-/** The status of ether, tokens or a message on the way from L1 to the rollup. */
-export type DepositStatus =
-  | Status<'waiting-for-l1' | 'reverted'>
+type QueuedStatus =
   | Status<'waiting-for-finality' | 'waiting-for-block' | 'bridge-ended', { number: bigint }>
   | Status<'delivered' | 'rejected', Arrived>
   | Status<'returned', Arrived & { withdrawal: bigint }>
+
+/** The status of ether, tokens or a message on the way from L1 to the rollup. */
+export type DepositStatus = UnqueuedStatus | (QueuedStatus & Partial<Tracked>)
 
 export type GetDepositStatusParameters = MessageId & { l2Client: L2Client }
 
@@ -80,28 +81,29 @@ export async function getDepositStatus(
   client: L1Client,
   parameters: GetDepositStatusParameters,
 ): Promise<DepositStatus> {
-  const { l2Client, hash } = parameters
+  const { l2Client } = parameters
   const bridge = bridgeOf(client, l2Client.chain)
-  let number: bigint, l1Block: bigint | undefined
-  if (hash === undefined) {
-    number = validNumber(parameters.number)
-    if (number >= (await bridge.read('sent'))) {
-      throw new AndeError('invalid-input', `The bridge has no deposit ${number}. Check the number.`)
-    }
-  } else {
-    const receipt = await findReceipt(client, hash)
-    if (!receipt) return waitingForL1(client)
-    if (receipt.status !== 'success') {
-      const description = 'The L1 transaction reverted and deposited nothing. Send it again.'
-      return { status: 'reverted', description, seconds: null }
-    }
-    // Any contract can emit an event with the same signature.
-    const logs = receipt.logs.filter((log) => isAddressEqual(log.address, bridge.address))
-    number = numberIn(parseEventLogs({ abi: bridgeAbi, eventName: 'Sent', logs }), parameters)
-    l1Block = receipt.blockNumber
+  if (parameters.hash === undefined) {
+    const number = validNumber(parameters.number)
+    if (number < (await bridge.read('sent'))) return queuedStatus(client, l2Client, number)
+    throw new AndeError('invalid-input', `The bridge has no deposit ${number}. Check the number.`)
   }
+  const sent = await getL1Status(client, parameters)
+  if (sent.status !== 'succeeded') return sent
+  const { hash, origin, receipt } = sent
+  // Any contract can emit an event with the same signature.
+  const logs = receipt.logs.filter((log) => isAddressEqual(log.address, bridge.address))
+  const number = numberIn(parseEventLogs({ abi: bridgeAbi, eventName: 'Sent', logs }), parameters)
+  return { ...(await queuedStatus(client, l2Client, number, receipt.blockNumber)), hash, origin }
+}
 
-  if ((await readCondition(client, bridge.address)).hasEnded) {
+async function queuedStatus(
+  client: L1Client,
+  l2Client: L2Client,
+  number: bigint,
+  l1Block?: bigint,
+): Promise<QueuedStatus> {
+  if ((await readCondition(client, bridgeOf(client, l2Client.chain).address)).hasEnded) {
     return { status: 'bridge-ended', description: ENDED, seconds: null, number }
   }
   type Response = {
@@ -112,16 +114,8 @@ export async function getDepositStatus(
     returnedAs?: Hex
   }
   const found = await requestNode<Response | null>(l2Client, 'ande_getDeposit', `${number}`)
-  if (!found) {
-    const seconds = await secondsToFinality(client, l1Block)
-    const description = `It arrives when its L1 block is final, in about ${formatDuration(seconds)}.`
-    return { status: 'waiting-for-finality', description, seconds, number }
-  }
-  if (found.blockNumber === null) {
-    const description = 'It arrives in the next rollup block with space.'
-    const seconds = Math.ceil(l2Client.chain.blockTime / 1000)
-    return { status: 'waiting-for-block', description, seconds, number }
-  }
+  if (!found) return { ...(await waitingForFinality(client, l1Block)), number }
+  if (found.blockNumber === null) return { ...(await waitingForBlock(l2Client)), number }
   const arrived = {
     seconds: null,
     number,
@@ -152,7 +146,9 @@ export function waitForDeposit(
   client: L1Client,
   parameters: WaitForDepositParameters,
 ): Promise<Exclude<DepositStatus, { status: `waiting-${string}` }>> {
-  return waitWhileWaiting(client, parameters, () => getDepositStatus(client, parameters))
+  return waitTracked(client, parameters, (known) =>
+    getDepositStatus(client, { ...parameters, ...known }),
+  )
 }
 
 export type RetryDepositParameters = AccountParameter & {

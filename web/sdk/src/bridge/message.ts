@@ -11,6 +11,7 @@ import {
   type Hex,
 } from 'viem'
 import { AndeError } from '../errors.js'
+import type { Origin } from '../utils/transaction.js'
 import { invalid } from '../utils/validate.js'
 
 /** Ether for an account or data for a contract, numbered from 0 in each direction. */
@@ -18,11 +19,12 @@ export type Message = { number: bigint; from: Address; to: Address; amount: bigi
 
 /**
  * Identifies a message. Prefer the hash of the transaction that sent it, because a reorg can give
- * the number to another message. `index` selects one of a transaction's several messages.
+ * the number to another message. `index` selects one of a transaction's several messages, and
+ * `origin`, from an earlier status, finds a transaction that the wallet has replaced.
  */
 export type MessageId =
-  | { hash: Hash; index?: number; number?: undefined }
-  | { number: bigint; hash?: undefined; index?: undefined }
+  | { hash: Hash; index?: number; origin?: Origin | null; number?: undefined }
+  | { number: bigint; hash?: undefined; index?: undefined; origin?: Origin | null }
 
 /** A message as the node's methods return it. */
 export type RpcMessage = { number: number; from: Address; to: Address; amount: Hex; payload: Hex }

@@ -4,6 +4,7 @@ import type { AndeChain, L1Client } from '../chain.js'
 import { readCapabilities, readCondition, readLimits, secondsToEnd } from '../compat/bridge.js'
 import type { BridgeCapabilities, Notice } from '../compat/bridge.js'
 import { attestersAbi, bridgeAbi, consensusAbi } from '../generated/abis.js'
+import { readPosting } from '../posting.js'
 import { chainTime, contractAt, l1Contract, unlessReverted } from '../utils/contract.js'
 import type { Contract } from '../utils/contract.js'
 import { DAY } from '../utils/text.js'
@@ -37,6 +38,8 @@ export type BridgeState = {
   fee: bigint
   /** The time of the guardian's strike, which stops deposits and records until it is lifted. */
   struckAt: number | null
+  /** The time until which the guardian has paused batches, which new withdrawals wait for. */
+  batchesPausedUntil: number | null
   /** The owner's open proposal. */
   proposal: Proposal | null
   /** The rollup block whose balances an exit pays; `null` while no record is ready. */
@@ -69,12 +72,10 @@ export async function getBridgeState(
     getBalance(client, { address }),
     read('fee'),
   ])
-  // The whole `consensusAbi` would be a large part of an application's bundle.
-  const launchAbi = parseAbi(['function launched() view returns (bool)'])
-  const [isLaunched, cap, proposal, due, exitState] = await Promise.all([
-    contractAt(client, launchAbi, condition.consensus).read('launched'),
+  const [{ isLaunched, batchesPausedUntil }, cap, proposal, due, exitState] = await Promise.all([
+    readPosting(client, condition.consensus),
     unlessReverted(read('cap')),
-    hasAdmin ? readProposal(client, address) : null,
+    hasAdmin ? read('admin').then((admin) => readProposal(client, admin)) : null,
     hasExit ? read('endsAt') : 0n,
     hasExit ? read('exitState') : null,
   ])
@@ -90,6 +91,7 @@ export async function getBridgeState(
     cap: isLaunched ? cap : null,
     fee,
     struckAt: struckAt || null,
+    batchesPausedUntil,
     proposal,
     exitBlock: exitState?.[0] || null,
     recordsOverdueSince: since !== null && now > since + OVERDUE_AFTER ? since : null,

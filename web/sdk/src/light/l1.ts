@@ -11,6 +11,7 @@ import {
 import { getBlock, getLogs, readContract } from 'viem/actions'
 import { isRevert } from '../errors.js'
 import { consensusAbi, forksAbi, sequencerCoordinatorAbi } from '../generated/abis.js'
+import { searchLogs, type BlockRange, type Page, type SearchParameters } from '../utils/logs.js'
 import { Cache } from './cache.js'
 import type { ConsensusHeader, ValidatorSet } from './certificate.js'
 import { LightClientConfigError } from './errors.js'
@@ -144,15 +145,22 @@ export class L1Reader {
       })
     const hash = await read(view.coordinator)
     if (hash !== zeroHash) return hash
-    const changes = await getLogs(this.#client, {
-      address: this.#consensus.address,
-      event: getAbiItem({ abi: consensusAbi, name: 'CoordinatorSet' }),
-      fromBlock: 0n,
-      toBlock: blockNumber,
-      strict: true,
-    })
-    const hashes = await Promise.all(changes.map(({ args }) => read(args.coordinator)))
-    return hashes.find((candidate) => candidate !== zeroHash) ?? zeroHash
+    const event = getAbiItem({ abi: consensusAbi, name: 'CoordinatorSet' })
+    const changes = (range: BlockRange) =>
+      getLogs(this.#client, { address: this.#consensus.address, event, strict: true, ...range })
+    let range: (BlockRange & SearchParameters) | null = { fromBlock: 0n, toBlock: blockNumber }
+    while (range) {
+      const page: Page<{ args: { coordinator: Address } }> = await searchLogs(
+        this.#client,
+        range,
+        changes,
+      )
+      const hashes = await Promise.all(page.items.map(({ args }) => read(args.coordinator)))
+      const found = hashes.find((candidate) => candidate !== zeroHash)
+      if (found) return found
+      range = page.next
+    }
+    return zeroHash
   }
 
   /** The hard forks and the changes of parameters that the fork contract has locked in. */

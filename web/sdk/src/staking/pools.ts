@@ -1,4 +1,4 @@
-import { decodeFunctionResult, formatEther, getAbiItem, isAddressEqual } from 'viem'
+import { decodeFunctionResult, formatEther, getAbiItem, isAddressEqual, zeroAddress } from 'viem'
 import type { Address, Hash } from 'viem'
 import { getLogs } from 'viem/actions'
 import type { ForceParameter } from '../bridge/checks.js'
@@ -6,18 +6,20 @@ import type { TargetChainParameter } from '../bridge/state.js'
 import { getL1Contract, type L1Client } from '../chain.js'
 import { AndeError } from '../errors.js'
 import { poolAbi, poolFactoryAbi, poolFactoryAddress } from '../generated/abis.js'
-import { chainTime, contractAt, ethCall, unlessReverted } from '../utils/contract.js'
+import { chainTime, contractAt, ethCall, unlessReverted, type Contract } from '../utils/contract.js'
 import { searchLogs, type Page, type SearchParameters } from '../utils/logs.js'
 import { withSender } from '../utils/sender.js'
 import type { AccountParameter, ApprovalParameter, SendingClient } from '../utils/sender.js'
 import type { Status } from '../utils/status.js'
-import { formatDate } from '../utils/text.js'
+import { DAY, formatDate } from '../utils/text.js'
 import { validAddress, validAmount } from '../utils/validate.js'
 import { checkNotLastValidator } from './stake.js'
 import { consensusOf, getValidators, type Validator } from './validators.js'
 
 /** `AndePool.Stage`. */
 const STAGES = ['open', 'staked', 'unbonding', 'redeemable'] as const
+/** Equals `MAX_DUTY` in `ConsensusStorage.sol`: how long a validator can stay in sets after its exit. */
+const MAX_DUTY = 30 * DAY
 
 export type GetPoolsParameters = TargetChainParameter & SearchParameters
 
@@ -41,16 +43,26 @@ export async function getPools(
   })
 }
 
+/** Returns those of the addresses that are pools of this chain, such as the owners of validators. */
+export async function filterPools(
+  client: L1Client,
+  { targetChain, addresses }: TargetChainParameter & { addresses: readonly Address[] },
+): Promise<Address[]> {
+  const own = consensusOf(client, targetChain).address
+  const { read } = contractAt(client, poolFactoryAbi, poolFactoryAddress)
+  const chains = await Promise.all(
+    addresses.map((it) => unlessReverted(read('consensusOf', validAddress('addresses', it)))),
+  )
+  return addresses.filter((_, index) => isAddressEqual(chains[index] ?? zeroAddress, own))
+}
+
 export type PoolParameters = TargetChainParameter & { pool: Address }
 
 /** Asks the factory, because an imitation can have the code of a pool and forged storage. */
 async function genuinePool(client: L1Client, { targetChain, pool }: PoolParameters) {
   const address = validAddress('pool', pool)
-  const factory = contractAt(client, poolFactoryAbi, poolFactoryAddress)
-  const consensus = await unlessReverted(factory.read('consensusOf', address))
-  if (consensus && isAddressEqual(consensus, consensusOf(client, targetChain).address)) {
-    return contractAt(client, poolAbi, address)
-  }
+  const [found] = await filterPools(client, { targetChain, addresses: [address] })
+  if (found) return contractAt(client, poolAbi, address)
   const message = `${address} is not a pool of this chain. Send it no tokens, and ask its operator.`
   throw new AndeError('invalid-input', message)
 }
@@ -72,6 +84,13 @@ export type Pool = Status<
     term: number
     /** The Unix time from which anyone may end the pool. An open pool ends then by itself. */
     exitTime: number
+    /** The most seconds until the shares can be redeemed, if somebody ends the pool at `exitTime`. */
+    longestWait: number
+    /**
+     * Is set if the validator was slashed. `left` is what remains of the bond and the deposits
+     * together, or `null` if the contracts have no record of it. The bond takes the loss first.
+     */
+    slash: { left: bigint | null } | null
     /** Is `null` before the launch. */
     validator: Validator | null
   }
@@ -89,7 +108,8 @@ export async function getPool(client: L1Client, parameters: PoolParameters): Pro
     read('capacity'),
     read('commissionBps'),
   ])
-  const [stage, term, exit, fromId, now] = await Promise.all([
+  const [{ unbondingDelay }, stage, term, exit, fromId, now] = await Promise.all([
+    consensusOf(client, targetChain).read('config'),
     read('stage'),
     read('term'),
     read('exitTime'),
@@ -100,15 +120,36 @@ export async function getPool(client: L1Client, parameters: PoolParameters): Pro
     ? await getValidators(client, { targetChain, fromId, count: 1 })
     : []
   const [status, exitTime] = [STAGES[stage] ?? 'redeemable', Number(exit)]
-  const { description, until } = outlook(status, exitTime, validator?.unlockTime ?? null)
+  const unlockTime = validator?.unlockTime ?? null
+  const { description, until } = outlook(status, exitTime, unlockTime)
+  const seconds = until === null ? null : Math.max(0, until - now)
+  const afterExit = MAX_DUTY + unbondingDelay
+  const longestWait = {
+    open: (seconds ?? 0) + Number(term) + afterExit,
+    staked: (seconds ?? 0) + afterExit,
+    unbonding: seconds ?? afterExit,
+    redeemable: 0,
+  }[status]
+  const isSlashed = validator?.status === 'tombstoned'
+  const slash = isSlashed ? { left: await stakeLeft(read, status, validator) } : null
   return {
     status,
-    description,
-    seconds: until === null ? null : Math.max(0, until - now),
+    description: isSlashed ? `Its validator was slashed. ${description}` : description,
     ...{ address, operator, token, bond, deposits, capacity, exitTime, validator },
+    ...{ seconds, longestWait, slash },
     commissionBps: Number(commission),
     term: Number(term),
   }
+}
+
+async function stakeLeft(
+  read: Contract<typeof poolAbi>['read'],
+  stage: Pool['status'],
+  { stake }: Validator,
+): Promise<bigint | null> {
+  if (stage !== 'redeemable' || stake > 0n) return stake
+  // The consensus contract forgets the stake once it is claimed, and the pool knows it only later.
+  return (await read('settled')) ? read('returned') : null
 }
 
 function outlook(stage: Pool['status'], exitTime: number, unlockTime: number | null) {
@@ -122,7 +163,9 @@ function outlook(stage: Pool['status'], exitTime: number, unlockTime: number | n
       return { description: `The pool is staked. Anyone can end it ${when}.`, until: exitTime }
     }
     case 'unbonding': {
-      const when = unlockTime ? `from ${formatDate(unlockTime)}` : 'after the unbonding delay'
+      const when = unlockTime
+        ? `from ${formatDate(unlockTime)}`
+        : "after the validator's last duty and the unbonding delay"
       return { description: `The pool is unbonding. You can redeem ${when}.`, until: unlockTime }
     }
     case 'redeemable':

@@ -50,3 +50,42 @@ test('an outage and a bad range fail at once', async () => {
   const empty = searchLogs(client, { ...whole, blockRange: 0n }, down)
   await expectFailure(empty, 'invalid-input', /blockRange/)
 })
+
+const wide = { fromBlock: 1n, toBlock: 26_000_000n }
+
+/** Returns the number of blocks that one page covers. */
+async function reach(fetch: (size: bigint) => void, blockRange?: bigint): Promise<bigint> {
+  const { next } = await searchLogs(client, { ...wide, blockRange }, async (range) => {
+    fetch(range.toBlock - range.fromBlock + 1n)
+    return []
+  })
+  return wide.toBlock - (next?.toBlock ?? 0n)
+}
+
+test.each([
+  [10_000n, 'eth_getLogs is limited to a 10,000 range'],
+  [10n, 'requests with up to a 10 block range. This block range should work: [0x1, 0xa]'],
+  [2_000n, 'You can make requests with up to a 2K block range'],
+  [5_000n, 'exceed maximum block range: 5000'],
+])('a search uses the stated limit of %s blocks', async (limit, message) => {
+  const fetch = (size: bigint) => {
+    if (size > limit) throw { code: -32600, message }
+  }
+  expect(await reach(fetch)).toBe(23n * limit)
+})
+
+test('a range widens again once the endpoint accepts it', async () => {
+  expect(await reach(() => {}, 4n)).toBe(wide.toBlock)
+})
+
+test.each([
+  { code: 429, message: 'Your app has exceeded its capacity' },
+  { code: -32005, message: 'project ID request rate exceeded' },
+  new HttpRequestError({ url: 'http://127.0.0.1:1', status: 429 }),
+])('a rate limit delays a search, and does not narrow it: %#', async (limit) => {
+  const sizes: bigint[] = []
+  await reach((size) => {
+    if (sizes.push(size) === 1) throw limit
+  })
+  expect(sizes).toEqual([wide.toBlock, wide.toBlock])
+})

@@ -1,16 +1,10 @@
 import { erc20Abi, formatEther, zeroHash } from 'viem'
 import type { Account, Address, Chain, Client, Hash, Transport } from 'viem'
 import { parseAccount } from 'viem/accounts'
-import {
-  estimateGas,
-  getBalance,
-  getBlock,
-  getChainId,
-  sendTransaction,
-  waitForTransactionReceipt,
-} from 'viem/actions'
+import { estimateGas, getBalance, getBlock, getChainId, sendTransaction } from 'viem/actions'
 import { AndeError, explainError } from '../errors.js'
 import { contractAt, ethCall, unlessReverted, type Call } from './contract.js'
+import { confirmTransaction } from './transaction.js'
 import { validAddress } from './validate.js'
 
 /**
@@ -50,8 +44,6 @@ export type Sender = {
   address: Address
   /** Simulates a call, so that a revert costs nothing and is explained, and then sends it. */
   send(call: Call): Promise<Hash>
-  /** Sends a call and waits until it has succeeded. */
-  confirm(call: Call): Promise<void>
   /** Checks the token balance, and approves exactly `amount` unless the allowance covers it. */
   approve(token: Address, spender: Address, amount: bigint): Promise<void>
 }
@@ -116,29 +108,19 @@ function senderOf(
 
   async function send(call: Call): Promise<Hash> {
     if (call.value) await requireEther(client, address, call.value)
+    return simulateAndSend(call).catch(async (error: unknown) => {
+      if (explainError(error).kind !== 'insufficient-funds') throw error
+      throw tooLittleEther(client, address, await getBalance(client, { address }), call.value)
+    })
+  }
+
+  async function simulateAndSend(call: Call): Promise<Hash> {
     await ethCall(client, { ...call, from: address })
     const gas =
       call.gas ??
       (await estimateGas(client, { ...call, account: address })) + (await margin(client))
     const fees = { maxFeePerGas, maxPriorityFeePerGas }
     return sendTransaction(client, { ...call, ...fees, gas, account, chain: client.chain })
-  }
-
-  async function confirm(call: Call): Promise<void> {
-    const hash = await send(call)
-    let isCancelled = false
-    // After a timeout the transaction could still land, and nobody would send the next one.
-    const { status } = await waitForTransactionReceipt(client, {
-      hash,
-      timeout: 0,
-      onReplaced: ({ reason }) => (isCancelled = reason !== 'repriced'),
-    })
-    if (isCancelled) {
-      throw new AndeError('user-rejected', `The wallet cancelled transaction ${hash}. Try again.`)
-    }
-    if (status !== 'success') {
-      throw new AndeError('reverted', `Transaction ${hash} reverted. Try again.`)
-    }
   }
 
   async function approve(token: Address, spender: Address, amount: bigint): Promise<void> {
@@ -152,21 +134,27 @@ function senderOf(
     const isRefused = returned === null || returned === zeroHash
     for (const value of isRefused ? [0n, amount] : [amount]) {
       onApproval?.({ token, spender, amount: value })
-      await confirm(erc20.encode('approve', spender, value))
+      // After a timeout the approval could still land, and nobody would send the next transaction.
+      await confirmTransaction(client, {
+        hash: await send(erc20.encode('approve', spender, value)),
+      })
     }
   }
 
-  return { address, send, confirm, approve }
+  return { address, send, approve }
 }
 
 export async function requireEther(client: Client, address: Address, value: bigint): Promise<void> {
   const balance = await getBalance(client, { address })
-  if (balance >= value) return
-  throw new AndeError(
-    'insufficient-funds',
-    `${address} has ${formatEther(balance)} ETH, but needs ${formatEther(value)} ETH ` +
-      'plus gas. Use a lower amount, or add ether to the account.',
-  )
+  if (balance < value) throw tooLittleEther(client, address, balance, value)
+}
+
+function tooLittleEther(client: Client, address: Address, balance: bigint, value = 0n): AndeError {
+  const has = `${address} has ${formatEther(balance)} ETH on ${client.chain?.name ?? 'this chain'}`
+  const message = value
+    ? `${has}, but needs ${formatEther(value)} ETH plus gas. Use a lower amount, or add ether to the account.`
+    : `${has}, which does not cover the gas. Add ether to the account.`
+  return new AndeError('insufficient-funds', message)
 }
 
 export function requireTokens(owner: Address, balance: bigint, amount: bigint): void {

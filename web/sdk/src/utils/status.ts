@@ -1,14 +1,13 @@
-import type { Client, Hash, TransactionReceipt } from 'viem'
-import { getBlock, getTransactionReceipt } from 'viem/actions'
-import { AndeError, causesOf, explainError } from '../errors.js'
-import { validHash, validInteger } from './validate.js'
+import type { Client } from 'viem'
+import { AndeError, explainError } from '../errors.js'
+import { validInteger } from './validate.js'
 
 /** One member of a status union for each name. */
 export type Status<name extends string, details = unknown> = name extends unknown
   ? { status: name } & Progress & details
   : never
 
-type Progress = {
+export type Progress = {
   /** A sentence for users: what happens next, or what to do. */
   description: string
   /** The estimated wait until the user can act or the process ends; `null` if there is none. */
@@ -63,7 +62,8 @@ export async function waitWhileWaiting<status extends Status<string>>(
   }
 }
 
-function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
+/** Waits for a time, or until the signal aborts. */
+export function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const wake = () => {
       clearTimeout(timer)
@@ -73,29 +73,4 @@ function sleep(milliseconds: number, signal?: AbortSignal): Promise<void> {
     const timer = setTimeout(wake, signal?.aborted ? 0 : milliseconds)
     signal?.addEventListener('abort', wake)
   })
-}
-
-/** The status of an L1 transaction that has no receipt. */
-export async function waitingForL1(client: Client): Promise<Status<'waiting-for-l1'>> {
-  const description = 'It is in no L1 block yet. If the wallet has replaced it, use the new hash.'
-  return { status: 'waiting-for-l1', description, seconds: await secondsToFinality(client) }
-}
-
-/** Returns a receipt, or `null` while the transaction is in no block. */
-export async function findReceipt(client: Client, hash: Hash): Promise<TransactionReceipt | null> {
-  try {
-    return await getTransactionReceipt(client, { hash: validHash('hash', hash) })
-  } catch (error) {
-    if (causesOf(error)[0]?.name === 'TransactionReceiptNotFoundError') return null
-    throw explainError(error)
-  }
-}
-
-/** Estimates the seconds until an L1 block is final, by default the latest block. */
-export async function secondsToFinality(client: Client, blockNumber?: bigint): Promise<number> {
-  const [block, final] = await Promise.all([
-    getBlock(client, blockNumber === undefined ? {} : { blockNumber }),
-    getBlock(client, { blockTag: 'finalized' }),
-  ])
-  return Math.max(0, Number(block.timestamp - final.timestamp))
 }
