@@ -7,8 +7,8 @@ import { count } from './format.ts'
 import { usePoll } from './hooks/poll.ts'
 import { PortalContext, useNewPortal } from './portal.ts'
 import { Icon, type IconName } from './ui/Icon.tsx'
-import { Failure, Notice } from './ui/Notice.tsx'
 import { Bridge } from './views/bridge/Bridge.tsx'
+import { ChainNotices } from './views/ChainNotices.tsx'
 import { Force } from './views/force/Force.tsx'
 import { Network } from './views/network/Network.tsx'
 import { Stake } from './views/stake/Stake.tsx'
@@ -129,12 +129,7 @@ export function App({ config, chain }: { config: Config; chain: AndeChain }): JS
           </h1>
           <p class="lead">{route.lead}</p>
         </div>
-        {status.error ? <Failure error={status.error} /> : null}
-        {!status.error && status.data?.ready === false && (
-          <Notice tone="warning" title="The node is not ready">
-            The figures on this page may be out of date. Wait a few minutes before you send funds.
-          </Notice>
-        )}
+        <ChainNotices status={status} />
         <route.View />
       </main>
       <footer>

@@ -1,6 +1,6 @@
 import { type Address, type Client, erc20Abi } from 'viem'
 import { getBalance, readContract } from 'viem/actions'
-import { type Unit, amount, plain } from './format.ts'
+import { type Unit, exactAmount, plain } from './format.ts'
 import { Problem } from './problem.ts'
 
 /** Reads an account's balance of a token, or of ether without one. */
@@ -20,7 +20,7 @@ export function requireBalance(balance: bigint, needed: bigint, unit: Unit, plac
   if (balance >= needed) return
   throw new Problem(
     `Not enough ${plain(unit.symbol, 24)}`,
-    `This needs ${amount(needed, unit)}, and you have ${amount(balance, unit)} on ${place}. ` +
+    `This needs ${exactAmount(needed, unit)}, and you have ${exactAmount(balance, unit)} on ${place}. ` +
       'Enter a smaller amount, or add funds to the account. Keep some ETH for gas.',
   )
 }

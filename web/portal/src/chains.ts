@@ -22,12 +22,13 @@ export function contractOf(chain: AndeChain, name: string): Address | undefined 
 }
 
 /** Defines the rollup as its node reports it. Only `portal.json` names contracts. */
-function fromNode({ name, rpc, contracts }: Config): Promise<AndeChain> {
-  return chainFromNode(rpc, { name, contracts: contracts.consensus && contracts })
+function fromNode({ name, rpc, contracts, deploymentBlock }: Config): Promise<AndeChain> {
+  return chainFromNode(rpc, { name, deploymentBlock, contracts: contracts.consensus && contracts })
 }
 
 /** Defines the rollup without its node, because forcing and staking need only L1. */
-async function fromL1({ name, rpc, l1Rpc, contracts }: Config): Promise<AndeChain | undefined> {
+async function fromL1(config: Config): Promise<AndeChain | undefined> {
+  const { name, rpc, l1Rpc, contracts, deploymentBlock } = config
   if (!l1Rpc || !contracts.consensus) return undefined
   const transport = transportOf(endpoint(L1_ENDPOINT, l1Rpc))
   const client = createClient({ transport, ccipRead: false })
@@ -35,7 +36,7 @@ async function fromL1({ name, rpc, l1Rpc, contracts }: Config): Promise<AndeChai
   const id = Number(
     (await readContract(client, { ...consensus, functionName: 'config' })).l2ChainId,
   )
-  const l1 = { chainId: await getChainId(client), contracts }
+  const l1 = { chainId: await getChainId(client), contracts, deploymentBlock }
   return defineAndeChain({ id, blockTime: DEFAULT_BLOCK_TIME, name, rpcUrl: rpc, l1 })
 }
 

@@ -7,10 +7,12 @@ export type Config = {
   rpc: string
   /** Without an endpoint, the portal reads L1 through the wallet. */
   l1Rpc?: string
+  /** Searches of L1's logs end at this block. */
+  deploymentBlock?: number
   contracts: Record<string, Address>
 }
 
-const KEYS = ['name', 'rpc', 'l1_rpc', 'contracts']
+const KEYS = ['name', 'rpc', 'l1_rpc', 'l1_deployment_block', 'contracts']
 const MAX_NAME_LENGTH = 64
 const TIMEOUT_MS = 20_000
 
@@ -42,6 +44,11 @@ function parseUrl(key: string, value: unknown): string {
   throw invalid(`"${key}" must be an http or https URL without a user name`)
 }
 
+function parseBlock(value: unknown): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value
+  throw invalid('"l1_deployment_block" must be a block number')
+}
+
 function parseContracts(value: unknown): Record<string, Address> {
   if (!isObject(value)) throw invalid('"contracts" must be an object')
   const present = Object.entries(value).filter(([, address]) => address !== null)
@@ -70,6 +77,8 @@ export function parseConfig(text: string, origin: string): Config {
     name: file.name == null ? undefined : parseName(file.name),
     rpc: parseUrl('rpc', file.rpc ?? origin),
     l1Rpc: file.l1_rpc == null ? undefined : parseUrl('l1_rpc', file.l1_rpc),
+    deploymentBlock:
+      file.l1_deployment_block == null ? undefined : parseBlock(file.l1_deployment_block),
     contracts: parseContracts(file.contracts ?? {}),
   }
 }

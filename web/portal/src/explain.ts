@@ -1,7 +1,12 @@
 import { type AndeErrorKind, explainError } from '@ande/sdk'
 import { Problem } from './problem.ts'
 
-type Cause = { cause?: unknown; code?: unknown; data?: { originalError?: unknown } }
+type Cause = {
+  cause?: unknown
+  code?: unknown
+  message?: unknown
+  data?: { originalError?: unknown }
+}
 
 const MAX_DEPTH = 16
 

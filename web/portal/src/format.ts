@@ -36,11 +36,25 @@ export function amount(value: bigint, unit: Unit): string {
   return `${count(BigInt(whole))}${shown && `.${shown}`} ${plain(unit.symbol, 24)}`
 }
 
-/** Parses a positive decimal amount. Rejects a comma, which means different things by country. */
+/** Formats an amount with all of its decimals. */
+export function exactAmount(value: bigint, unit: Unit): string {
+  return `${formatUnits(value, unit.decimals)} ${plain(unit.symbol, 24)}`
+}
+
+/** Parses a positive amount with a decimal point or a decimal comma. */
 export function parseAmount(text: string, unit: Unit): bigint {
-  const digits = text.trim()
+  if (/^[1-9]\d{0,2},\d{3}$/.test(text.trim())) {
+    throw new Problem(
+      'The amount is ambiguous',
+      'This comma could separate thousands. Enter the number without it, or add a 0 at the end if it is a decimal comma.',
+    )
+  }
+  const digits = text.trim().replace(',', '.')
   if (digits.length > 80 || !/^(\d+\.?\d*|\.\d+)$/.test(digits)) {
-    throw new Problem('The amount is not a number', 'Enter digits and a point, such as 0.5.')
+    throw new Problem(
+      'The amount is not a number',
+      'Enter digits and at most one point or comma, such as 0.5.',
+    )
   }
   if ((digits.split('.')[1] ?? '').length > unit.decimals) {
     throw new Problem('The amount is too precise', `Use at most ${unit.decimals} decimal places.`)

@@ -1,3 +1,4 @@
+import { isRateLimit, retryRateLimited } from '@ande/sdk'
 import { HttpRequestError, TimeoutError, custom, http } from 'viem'
 import type { Chain, EIP1193Provider, EIP1193RequestFn, Transport } from 'viem'
 import { Problem } from './problem.ts'
@@ -20,12 +21,12 @@ export function unreachable(name: string, url: string, cause: unknown): Problem 
   return new Problem(`${name} is not responding`, remedy, { cause })
 }
 
-/** Sends requests over HTTP. Connection failures name the endpoint. */
+/** Sends requests over HTTP, and waits while a rate limit lasts. Connection failures name the endpoint. */
 export function endpoint(name: string, url: string): Request {
   const request = http(url, { retryCount: 0, timeout: TIMEOUT_MS })({}).request as Request
   return (call) =>
-    request(call).catch((cause: unknown) => {
-      if (cause instanceof HttpRequestError && cause.status === 429) {
+    retryRateLimited(() => request(call)).catch((cause: unknown) => {
+      if (isRateLimit(cause)) {
         const remedy = 'It has received too many requests. Wait a minute and try again.'
         throw new Problem(`${name} is busy`, remedy, { cause })
       }
@@ -65,6 +66,6 @@ export function throughWallet(chain: Chain, provider?: EIP1193Provider): Request
     }
     await check()
     // The user can switch networks while a request is under way.
-    return request(call).finally(check)
+    return retryRateLimited(() => request(call)).finally(check)
   }
 }

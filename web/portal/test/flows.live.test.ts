@@ -32,7 +32,7 @@ test.concurrent(
 
     await transfer(page, 'Withdraw', '0.5')
     const withdrawal = () => entry(page, 'Withdrawal of 0.5 ETH')
-    await sees(withdrawal(), /about \d+ seconds left/)
+    await sees(withdrawal(), /(at least|about) \d+ seconds left/)
     expect(wallet.added).toMatchObject([
       { chainId: toHex(chain.id), chainName: 'Summit', rpcUrls: [new URL('/', site.url).href] },
     ])
@@ -48,6 +48,7 @@ test.concurrent(
     const before = await l1.getBalance(user)
     await button(withdrawal(), 'Claim').click()
     await sees(withdrawal(), 'Complete')
+    await withdrawal().locator(':focus', { hasText: 'confirmed' }).waitFor()
     const claim = await devnet.onL1(wallet.sent.at(-1)?.hash ?? '0x')
     const gas = claim.gasUsed * claim.effectiveGasPrice
     expect(await l1.getBalance(user)).toBe(before - gas + parseEther('0.5'))
@@ -171,6 +172,7 @@ test.concurrent('a user stakes in a pool and redeems, by keyboard only', async (
   await type(page.getByLabel('Amount'), '300')
   await page.keyboard.press('Enter')
   expect(await alert(page, 'Confirm the risks')).toContain('tick the box')
+  await sees(page.getByRole('dialog'), /locked for up to \d+ days/)
   await inspect(page, 'stake-dialog')
   await press(page.getByRole('checkbox'), 'Space')
   await press(button(page.getByRole('dialog'), 'Stake'))
@@ -209,9 +211,12 @@ test.concurrent('a user forces a pasted transaction and one from the wallet', as
   expect(wallet.sent).toEqual([])
   await inspect(page, 'force-review')
   await button(dialog, 'Queue on L1').click()
-  await sees(forced, 'Complete')
+  for (const text of ['Complete', shortHex(to), '0.25 ETH']) await sees(forced, text)
   expect(await l2.getBalance({ address: to })).toBe(parseEther('0.25'))
   await inspect(page, 'force')
+  await button(forced, 'Hide').click()
+  await forced.waitFor({ state: 'hidden' })
+  await button(page, 'Show hidden entries (1)').click()
 
   await paste(raw)
   await sees(dialog, 'This transaction has already executed')

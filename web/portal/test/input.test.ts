@@ -27,6 +27,7 @@ describe('portal.json', () => {
     ['<!doctype html>', 'not JSON'],
     ['[]', 'must contain an object'],
     ['{"l1rpc": "https://l1.example"}', '"l1rpc" is not one of'],
+    ['{"l1_deployment_block": "5"}', 'must be a block number'],
     ['{"name": 5}', '"name" must be'],
     ['{"rpc": "wss://rpc.example"}', '"rpc" must be'],
     ['{"l1_rpc": "https://user:secret@l1.example"}', '"l1_rpc" must be'],
@@ -38,13 +39,24 @@ describe('portal.json', () => {
 })
 
 describe('amounts and text', () => {
-  test.for(['', '1,000', '-1', '1e3', '0x10', '0', '0.1234567', '9'.repeat(81)])(
-    'rejects the amount "%s"',
-    (text) => expect(() => parseAmount(text, { symbol: 'USD', decimals: 6 })).toThrow(/Enter|Use/),
+  test.for([
+    '',
+    '1,000',
+    '1,000.5',
+    '1,0,0',
+    '-1',
+    '1e3',
+    '0x10',
+    '0',
+    '0.1234567',
+    '9'.repeat(81),
+  ])('rejects the amount "%s"', (text) =>
+    expect(() => parseAmount(text, { symbol: 'USD', decimals: 6 })).toThrow(/Enter|Use/),
   )
 
   test('parses amounts exactly', () => {
     expect(parseAmount(' .5 ', { symbol: 'USD', decimals: 6 })).toBe(500_000n)
+    expect(parseAmount('0,125', { symbol: 'USD', decimals: 6 })).toBe(125_000n)
     expect(parseAmount('1.000000000000000001', ETHER)).toBe(10n ** 18n + 1n)
   })
 
@@ -87,13 +99,23 @@ describe('a pasted transaction', () => {
     [{}, { nonce: 2 }, 'next nonce is 2'],
     [{}, { nonce: 4 }, 'Check what that transaction did'],
     [{}, { baseFee: 3n }, 'below the base fee'],
-    [{}, { maxGas: 20_999n }, 'above 20,999'],
-    [{ data: '0x0001' }, {}, 'at least 21,020'],
+    [{}, { blockGas: 20_999n }, 'above 20,999'],
+    [{ gas: 20_000_000n }, { balance: 10n ** 9n }, 'above 16,777,216'],
+    [{ gas: 20_000_000n }, { balance: 10n ** 9n, fork: 'prague' }, undefined],
+    [{ data: '0x0001' }, { fork: 'cancun' }, 'at least 21,020'],
+    [{ data: '0x0001' }, {}, 'at least 21,050'],
+    [{ accessList: [{ address: account.address, storageKeys: [] }] }, {}, 'at least 23,400'],
     [{ to: undefined }, {}, 'at least 53,000'],
   ] as const)('is checked against the chain: %#', async ([change, differently, reason]) => {
     const raw = await account.signTransaction({ ...fields, gas: 21_000n, ...change })
-    const outlook = { nonce: 3, balance: 42_005n, baseFee: 2n, maxGas: 21_000n, ...differently }
-    const found = skipReason(await decodeSigned(raw, 7), outlook)
+    const outlook = {
+      nonce: 3,
+      balance: 42_005n,
+      baseFee: 2n,
+      blockGas: 60_000_000n,
+      fork: 'osaka',
+    }
+    const found = skipReason(await decodeSigned(raw, 7), { ...outlook, ...differently })
     expect(found).toEqual(reason && expect.stringContaining(reason))
   })
 

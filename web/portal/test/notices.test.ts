@@ -3,6 +3,7 @@ import type { ComponentChildren, VNode } from 'preact'
 import { expect, test } from 'vitest'
 import { date } from '../src/format.js'
 import { BridgeNotices } from '../src/views/bridge/BridgeNotices.js'
+import { ProposalNotice } from '../src/views/ProposalNotice.js'
 
 const DAY = 86_400
 
@@ -10,7 +11,8 @@ function textOf(node: ComponentChildren): string {
   if (Array.isArray(node)) return node.map(textOf).join('')
   if (!node) return ''
   if (typeof node !== 'object') return String(node)
-  return textOf((node as VNode).props.children)
+  const { type, props } = node as VNode
+  return textOf(type === ProposalNotice ? ProposalNotice(props as never) : props.children)
 }
 
 function noticesOf(change: Partial<BridgeState>): string {
@@ -20,6 +22,7 @@ function noticesOf(change: Partial<BridgeState>): string {
     struckAt: null,
     recordsOverdueSince: null,
     pausedUntil: null,
+    batchesPausedUntil: null,
     endsAt: 90 * DAY,
     exitBlock: 1_234n,
   }
@@ -38,8 +41,12 @@ test('a healthy bridge has no notice', () => {
 test.each<[Partial<BridgeState>, string]>([
   [{ struckAt: DAY }, `strike on ${date(DAY)}, the bridge rejects deposits`],
   [{ recordsOverdueSince: 1 }, `from ${date(90 * DAY)}. It then pays the balances of block 1,234`],
+  [
+    { hasMoved: true, successor: { address: '0x01', effectiveAt: 1 } },
+    '0x01 controls all funds, and',
+  ],
   [{ hasEnded: true, exitBlock: null }, 'It returns the deposits'],
-  [proposed({}), `With the approval of both, it can take effect from ${date(2 * DAY)}. It lapses`],
+  [proposed({}), `With all approvals, it can take effect from ${date(2 * DAY)}. It lapses`],
   [
     proposed({ attestersApproved: true, dueAt: 14 * DAY }),
     `The attesters have approved it. Unless it is vetoed, it can take effect from ${date(14 * DAY)}. With`,

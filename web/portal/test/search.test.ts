@@ -14,7 +14,14 @@ function fakeChain(head: bigint, logs: bigint[]) {
     const next = { fromBlock, toBlock: first - 1n, blockRange: PAGE_BLOCKS }
     return { items, next: first > fromBlock ? next : null }
   }
-  return { chain, search: new LogSearch({ head: async () => chain.head, page }) }
+  return {
+    chain,
+    search: new LogSearch({
+      head: async () => chain.head,
+      timeOf: async (block) => Number(block),
+      page,
+    }),
+  }
 }
 
 test('finds each log once while the chain grows, without reading old blocks again', async () => {
@@ -22,17 +29,24 @@ test('finds each log once while the chain grows, without reading old blocks agai
   for (let step = 0; step < 40; step++) {
     for (let count = 0; count < 37; count++) chain.logs.push(++chain.head)
     chain.blocksRead = 0n
-    expect(await search.update()).toEqual({ items: chain.logs.toReversed(), hasOlder: false })
+    expect(await search.update()).toEqual({ items: chain.logs.toReversed() })
     expect(chain.blocksRead).toBeLessThan(300n)
   }
 })
 
-test('reads older blocks only on request', async () => {
-  const { search } = fakeChain(2_000n, [5n, 1_500n, 1_999n])
-  await search.update()
-  expect(await search.update()).toEqual({ items: [1_999n, 1_500n], hasOlder: true })
+test('reads ten pages by itself, says how far it has come, and goes on when asked', async () => {
+  const { search } = fakeChain(10_500n, [5n, 9_000n, 10_499n])
+  expect(await search.update()).toEqual({
+    items: [10_499n],
+    older: { reach: 9_373, continues: true },
+  })
+  for (let count = 0; count < 12; count++) await search.update()
+  expect(await search.update()).toEqual({
+    items: [10_499n, 9_000n],
+    older: { reach: 373, continues: false },
+  })
   search.extend()
-  expect(await search.update()).toEqual({ items: [1_999n, 1_500n, 5n], hasOlder: false })
+  expect(await search.update()).toEqual({ items: [10_499n, 9_000n, 5n] })
 })
 
 test('drops a log that a reorg removed, and catches up after a long absence', async () => {

@@ -1,4 +1,5 @@
-import { useRef, useState } from 'preact/hooks'
+import { useMemo, useState } from 'preact/hooks'
+import { usePortal } from '../portal.ts'
 import { refreshAll } from './poll.ts'
 
 export type ActionState =
@@ -18,27 +19,31 @@ export type Action = {
   reset(): void
 }
 
-/** Tracks something that the user started, such as a deposit. */
+const IDLE: ActionState = { phase: 'idle' }
+
+/** Tracks something that the user started, such as a deposit. Another account does not see it. */
 export function useAction(): Action {
-  const [state, setState] = useState<ActionState>({ phase: 'idle' })
   // State changes only at the next render, which a double click can precede.
-  const running = useRef(false)
+  const owner = useMemo(() => ({ isRunning: false }), [usePortal().account])
+  const [last, setLast] = useState<{ owner: object; state: ActionState }>()
+  const state = last?.owner === owner ? last.state : IDLE
   const run: Action['run'] = async (work) => {
-    if (running.current) return
-    running.current = true
-    const progress: Progress = (text) => setState({ phase: 'working', text })
-    progress('Checking…')
+    if (owner.isRunning) return
+    owner.isRunning = true
+    setLast({ owner, state: { phase: 'working', text: 'Checking…' } })
+    const show = (state: ActionState) =>
+      setLast((it) => (it?.owner === owner ? { owner, state } : it))
     try {
-      const text = await work(progress)
-      setState(text ? { phase: 'done', text } : { phase: 'idle' })
+      const text = await work((text) => show({ phase: 'working', text }))
+      show(text ? { phase: 'done', text } : IDLE)
     } catch (error) {
-      setState({ phase: 'failed', error })
+      show({ phase: 'failed', error })
     }
-    running.current = false
+    owner.isRunning = false
     refreshAll()
   }
   const reset = () => {
-    if (!running.current) setState({ phase: 'idle' })
+    if (!owner.isRunning) setLast(undefined)
   }
   return { state, busy: state.phase === 'working', run, reset }
 }

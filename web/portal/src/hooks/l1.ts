@@ -3,7 +3,7 @@ import { usePortal } from '../portal.ts'
 import { type Interval, type Polled, usePoll } from './poll.ts'
 
 /** About the time between two blocks of Ethereum. */
-const L1_INTERVAL_MS = 12_000
+export const L1_INTERVAL_MS = 12_000
 
 /** Repeats a read that needs L1. It has neither a value nor an error while L1 is out of reach. */
 export function useL1Poll<T>(

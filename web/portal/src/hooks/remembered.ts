@@ -9,7 +9,7 @@ export type Remembered<T> = {
   /** The newest item is first. */
   items: T[]
   add(item: T): void
-  remove(item: T): void
+  clear(): void
 }
 
 /** Keeps a short list in the browser, for this deployment. Drops items that fail `isValid`. */
@@ -28,13 +28,15 @@ export function useRemembered<T>(name: string, isValid: (item: T) => boolean): R
   const stored = useMemo(load, [key])
   const items = changed?.key === key ? changed.items : stored
 
-  function replace(item: T, added: T[]): void {
-    // Another tab may have changed the list, and the browser may have stored nothing.
-    const current = recall(key) === undefined ? items : load()
-    const others = current.filter((it) => JSON.stringify(it) !== JSON.stringify(item))
-    const next = [...added, ...others].slice(0, MAX_ITEMS)
+  function store(next: T[]): void {
     remember(key, JSON.stringify(next))
     setChanged({ key, items: next })
   }
-  return { items, add: (item) => replace(item, [item]), remove: (item) => replace(item, []) }
+  function add(item: T): void {
+    // Another tab may have changed the list, and the browser may have stored nothing.
+    const current = recall(key) === undefined ? items : load()
+    const others = current.filter((it) => JSON.stringify(it) !== JSON.stringify(item))
+    store([item, ...others].slice(0, MAX_ITEMS))
+  }
+  return { items, add, clear: () => store([]) }
 }

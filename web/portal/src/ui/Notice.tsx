@@ -31,18 +31,38 @@ export function Failure({ error }: { error: unknown }): JSX.Element {
   )
 }
 
+/**
+ * Scrolls to an element, which on a phone can be below the screen or behind the navigation bar. It
+ * does so again when new data moves the element, unless the user has scrolled away from it.
+ */
+function keepInView(element: Element): () => void {
+  element.scrollIntoView({ block: 'nearest' })
+  const observer = new ResizeObserver(() => {
+    const { top } = element.getBoundingClientRect()
+    if (top >= 0 && top < innerHeight) element.scrollIntoView({ block: 'nearest' })
+  })
+  for (let box: Element | null = element; box; box = box.parentElement) observer.observe(box)
+  return () => observer.disconnect()
+}
+
+type OutcomeProps = {
+  state: ActionState
+  /** Moves the focus to the result, for an action whose button disappears with its success. */
+  takesFocus?: boolean
+}
+
 /** Shows an action's progress. The live region always exists, or screen readers would miss it. */
-export function Outcome({ state }: { state: ActionState }): JSX.Element {
+export function Outcome({ state, takesFocus }: OutcomeProps): JSX.Element {
   const status = useRef<HTMLDivElement>(null)
-  // On a phone, the result can be below the screen or behind the navigation bar.
   useEffect(() => {
     const result = state.phase === 'failed' ? status.current?.nextElementSibling : status.current
-    if (state.phase === 'failed' || state.phase === 'done')
-      result?.scrollIntoView({ block: 'nearest' })
-  }, [state.phase])
+    if (takesFocus && state.phase === 'done') status.current?.focus()
+    const hasEnded = state.phase === 'failed' || state.phase === 'done'
+    return result && hasEnded ? keepInView(result) : undefined
+  }, [state])
   return (
     <>
-      <div role="status" class="live" ref={status}>
+      <div role="status" class="live" tabIndex={takesFocus ? -1 : undefined} ref={status}>
         {state.phase === 'working' && <Notice tone="busy">{state.text}</Notice>}
         {state.phase === 'done' && <Notice tone="success">{state.text}</Notice>}
       </div>

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useState } from 'preact/hooks'
+import { date } from '../format.ts'
 import type { Search } from '../hooks/search.ts'
 import { Button } from './controls.tsx'
 import { Pending } from './Pending.tsx'
@@ -9,7 +10,7 @@ const PAGE_SIZE = 8
 
 type Props<T> = {
   search: Search<T>
-  /** Replaces a list without entries. */
+  /** Replaces a list without entries, once the search is complete. */
   empty: ComponentChildren
   children(items: T[]): ComponentChildren
 }
@@ -17,18 +18,26 @@ type Props<T> = {
 /** Shows the first entries of a log search, with buttons for the rest. */
 export function SearchResults<T>({ search, empty, children }: Props<T>): JSX.Element {
   const [limit, setLimit] = useState(PAGE_SIZE)
-  const { items = [], hasOlder } = search.data ?? {}
+  const { items = [], older } = search.data ?? {}
   const hidden = items.length - limit
   return (
     <>
       <Pending of={search} l1 />
-      {items.length > 0 ? children(items.slice(0, limit)) : search.data && empty}
-      {(hidden > 0 || hasOlder) && (
-        <Button
-          secondary
-          onClick={hidden > 0 ? () => setLimit(limit + PAGE_SIZE) : search.searchOlder}
-        >
-          {hidden > 0 ? `Show more (${hidden} hidden)` : 'Search older blocks'}
+      {items.length > 0 ? children(items.slice(0, limit)) : search.data && !older && empty}
+      {hidden > 0 && (
+        <Button secondary onClick={() => setLimit(limit + PAGE_SIZE)}>
+          Show more ({hidden} left)
+        </Button>
+      )}
+      {older && (
+        <p class="muted">
+          The portal has searched back to {date(older.reach)}
+          {older.continues ? ', and continues.' : '. Older entries may be missing.'}
+        </p>
+      )}
+      {older && !older.continues && (
+        <Button secondary onClick={search.searchOlder}>
+          Search older blocks
         </Button>
       )}
     </>

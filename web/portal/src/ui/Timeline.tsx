@@ -12,6 +12,8 @@ export type Journey = {
   label: string
   /** The estimated wait until the user can act or the journey ends. */
   seconds: number | null
+  /** Whether `seconds` leaves out steps of unknown length. */
+  isMinimum: boolean
   /** `waiting` needs only time, `ready` needs the user, and `stuck` means that something failed. */
   state: 'waiting' | 'ready' | 'stuck' | 'complete'
 }
@@ -38,7 +40,11 @@ export function Timeline({ journey }: { journey: Journey }): JSX.Element {
 export function JourneyBadge({ journey }: { journey?: Journey }): JSX.Element {
   return (
     <span class="row">
-      {journey?.seconds ? <small>about {duration(journey.seconds)} left</small> : null}
+      {journey?.seconds ? (
+        <small>
+          {journey.isMinimum ? 'at least' : 'about'} {duration(journey.seconds)} left
+        </small>
+      ) : null}
       <span role="status" class={`badge ${journey?.state}`}>
         {journey?.label}
       </span>

@@ -1,5 +1,6 @@
 import type { ComponentChildren, JSX } from 'preact'
 import { useId } from 'preact/hooks'
+import { formatUnits } from 'viem'
 import { type Unit, amount, plain } from '../format.ts'
 
 type ButtonProps = {
@@ -82,8 +83,15 @@ export function HexField(props: Input<string> & { hint?: string; rows?: number }
   )
 }
 
-export function AmountField(props: Input<string> & { unit?: Unit; balance?: bigint }): JSX.Element {
-  const { unit, balance } = props
+type AmountProps = Input<string> & {
+  unit?: Unit
+  balance?: bigint
+  /** The largest amount that the user can send. Without it, the field has no button "Max". */
+  max?: bigint
+}
+
+export function AmountField(props: AmountProps): JSX.Element {
+  const { unit, balance, max } = props
   const id = useId()
   return (
     <div class="field">
@@ -100,9 +108,20 @@ export function AmountField(props: Input<string> & { unit?: Unit; balance?: bigi
         />
         <bdi id={`${id}-unit`}>{unit && plain(unit.symbol, 10)}</bdi>
       </div>
-      <small id={`${id}-balance`}>
-        Balance: {unit && balance !== undefined ? amount(balance, unit) : '–'}
-      </small>
+      <div class="card-head">
+        <small id={`${id}-balance`}>
+          Balance: {unit && balance !== undefined ? amount(balance, unit) : '–'}
+        </small>
+        {unit && max !== undefined && (
+          <button
+            type="button"
+            class="link"
+            onClick={() => props.onChange(formatUnits(max, unit.decimals))}
+          >
+            Max
+          </button>
+        )}
+      </div>
     </div>
   )
 }

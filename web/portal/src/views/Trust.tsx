@@ -10,6 +10,7 @@ import { Notice } from '../ui/Notice.tsx'
 import { Pending } from '../ui/Pending.tsx'
 import { L1Prompt } from '../wallet/prompts.tsx'
 import { BridgeNotices } from './bridge/BridgeNotices.tsx'
+import { ExitRecipient } from './bridge/ExitRecipient.tsx'
 import { powersOf } from './powers.ts'
 import { type Registry, readRegistry, smallestQuorum } from './validators.ts'
 
@@ -48,7 +49,7 @@ function Attesters({ trust: { attesters, verifier } }: { trust: BridgeTrust }): 
 }
 
 function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }): JSX.Element {
-  const { chain } = usePortal()
+  const { chain, account } = usePortal()
   const { capabilities, exitBlock, guardian, owner, ownerDelay } = trust
   const stakes = registry.validators
     .filter(({ status }) => status === 'active')
@@ -94,18 +95,20 @@ function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }
           <p>{powers.owner}</p>
           {owner && (
             <Facts>
-              <Fact name="Timelock">
-                {ownerDelay ? duration(ownerDelay) : 'None: it acts at once'}
+              <Fact name="Timelock, besides these waits">
+                {ownerDelay ? duration(ownerDelay) : 'None'}
               </Fact>
             </Facts>
           )}
         </Card>
         <Card title="If withdrawals stop">
+          <p>{powers.freezes}</p>
           {powers.end ? (
             <p>
               After {powers.end} without an attested block, anyone can end the bridge. You then
-              recover your balance in the exit block with <code>ande bridge exit</code>, and need
-              nobody's permission. Later transactions do not count.
+              recover your balance in the exit block under Bridge or with{' '}
+              <code>ande bridge exit</code>, and need nobody's permission. Later transactions do not
+              count.
               {capabilities.hasAdmin &&
                 ' A contract wallet must have named an exit recipient before that block.'}
             </p>
@@ -116,6 +119,9 @@ function Parties({ trust, registry }: { trust: BridgeTrust; registry: Registry }
             <Facts>
               <Fact name="Exit block">{count(exitBlock)}</Fact>
             </Facts>
+          )}
+          {account && capabilities.hasAdmin && !trust.hasEnded && (
+            <ExitRecipient key={account} account={account} isAlwaysShown />
           )}
         </Card>
         <Card title="This site">

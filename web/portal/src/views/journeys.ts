@@ -8,17 +8,33 @@ type Positions<S extends Status<string>> = Record<S['status'], Position>
 function journeyOf<S extends Status<string>>(steps: string[], positions: Positions<S>) {
   return ({ status, description, seconds }: S): Journey => {
     const [current, state, label] = positions[status as S['status']]
-    return { steps, current, state, label, detail: description, seconds }
+    const isMinimum = BEFORE_DELAY.includes(status)
+    return { steps, current, state, label, detail: description, seconds, isMinimum }
   }
 }
+
+/** The ends of a transaction that had no effect, on either chain. */
+const FAILURES = {
+  reverted: [0, 'stuck', 'Failed'],
+  cancelled: [0, 'stuck', 'Cancelled'],
+  replaced: [0, 'stuck', 'Replaced'],
+} satisfies Record<string, Position>
+
+/** The steps from L1 to a rollup block. */
+const QUEUE = {
+  ...FAILURES,
+  'waiting-for-l1': [0, 'waiting', 'Pending'],
+  'waiting-for-finality': [1, 'waiting', 'In progress'],
+  'waiting-for-block': [2, 'waiting', 'In progress'],
+} satisfies Record<string, Position>
+
+/** In these statuses the SDK's estimate is a lower bound. */
+const BEFORE_DELAY = ['waiting-for-batch', 'waiting-for-record']
 
 export const depositJourney: (status: DepositStatus) => Journey = journeyOf<DepositStatus>(
   ['Sent on L1', 'Final on L1', 'Arrived'],
   {
-    'waiting-for-l1': [0, 'waiting', 'Pending'],
-    reverted: [0, 'stuck', 'Failed'],
-    'waiting-for-finality': [1, 'waiting', 'In progress'],
-    'waiting-for-block': [2, 'waiting', 'In progress'],
+    ...QUEUE,
     rejected: [2, 'stuck', 'Rejected'],
     returned: [2, 'stuck', 'Sent back'],
     'bridge-ended': [2, 'stuck', 'Bridge ended'],
@@ -29,8 +45,8 @@ export const depositJourney: (status: DepositStatus) => Journey = journeyOf<Depo
 export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyOf<WithdrawalStatus>(
   ['Sent', 'Posted', 'Attested', 'Delay', 'Claim'],
   {
+    ...FAILURES,
     'waiting-for-block': [0, 'waiting', 'Pending'],
-    reverted: [0, 'stuck', 'Failed'],
     'waiting-for-batch': [1, 'waiting', 'In progress'],
     'waiting-for-record': [2, 'waiting', 'In progress'],
     'bridge-ended': [2, 'stuck', 'Bridge ended'],
@@ -47,10 +63,7 @@ export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyO
 const queueJourney: (status: ForcedStatus) => Journey = journeyOf<ForcedStatus>(
   ['Queued on L1', 'Final on L1', 'Executed'],
   {
-    'waiting-for-l1': [0, 'waiting', 'Pending'],
-    reverted: [0, 'stuck', 'Failed'],
-    'waiting-for-finality': [1, 'waiting', 'In progress'],
-    'waiting-for-block': [2, 'waiting', 'In progress'],
+    ...QUEUE,
     skipped: [2, 'stuck', 'Skipped'],
     included: [3, 'complete', 'Complete'],
   },
@@ -63,9 +76,15 @@ export function forcedJourney(status: ForcedStatus): Journey {
 }
 
 const [MIN_INTERVAL_MS, MAX_INTERVAL_MS] = [1_500, 30_000]
+/** The interval for a wait of unknown length. */
+const UNKNOWN_INTERVAL_MS = 4_000
+/** Only a reorg changes a journey that has ended. */
+const ENDED_INTERVAL_MS = 300_000
 
 /** Returns the time until a journey is read again: a twentieth of its wait, within limits. */
-export function journeyInterval({ state, seconds }: Journey): number | undefined {
-  if (state === 'complete') return undefined
-  return Math.min(Math.max((seconds ?? Infinity) * 50, MIN_INTERVAL_MS), MAX_INTERVAL_MS)
+export function journeyInterval({ state, seconds }: Journey): number {
+  if (state === 'complete') return ENDED_INTERVAL_MS
+  if (state !== 'waiting') return MAX_INTERVAL_MS
+  if (seconds === null) return UNKNOWN_INTERVAL_MS
+  return Math.min(Math.max(seconds * 50, MIN_INTERVAL_MS), MAX_INTERVAL_MS)
 }

@@ -1,8 +1,11 @@
+import { type TransactionStatus, confirmTransaction, explainError, getOrigin } from '@ande/sdk'
 import { createClient, toFunctionSelector, toHex } from 'viem'
 import type { Account, Chain, Client, Hash, Transport } from 'viem'
-import { addChain, getChainId, switchChain, waitForTransactionReceipt } from 'viem/actions'
+import { addChain, getChainId, switchChain } from 'viem/actions'
 import { causes } from '../explain.ts'
+import { plain } from '../format.ts'
 import type { Progress } from '../hooks/action.ts'
+import { recallOrigin, rememberOrigin } from '../origins.ts'
 import { Problem } from '../problem.ts'
 import { type Request, transportOf, walletRequest } from '../transports.ts'
 import type { Session } from './session.ts'
@@ -11,24 +14,42 @@ const UNKNOWN_CHAIN = 4902
 const APPROVE = toFunctionSelector('approve(address,uint256)')
 const SIGNING_METHODS = ['eth_sendTransaction', 'wallet_sendTransaction', 'eth_signTransaction']
 
+function walletClient({ wallet }: Session): Client {
+  return createClient({ transport: transportOf(walletRequest(wallet.provider)) })
+}
+
+/** Reports why the wallet rejected a chain. MetaMask, for one, takes no `http` endpoint. */
+function cannotAdd(chain: Chain, error: unknown): Problem {
+  const reason = plain(String(causes(error).at(-1)?.message ?? error), 300).replace(/\.?$/, '.')
+  return new Problem(
+    `Your wallet cannot add ${chain.name}`,
+    `The wallet says: ${reason} Add the network in the wallet's settings, with the RPC URL ` +
+      `${chain.rpcUrls.default.http[0]}, the chain ID ${chain.id} and the currency ` +
+      `${chain.nativeCurrency.symbol}. Then try again.`,
+  )
+}
+
 /** Asks the wallet to select `chain`, and to add it first if necessary. */
 export async function selectChain(
   chain: Chain,
   session: Session,
   progress: Progress,
 ): Promise<void> {
-  const client = createClient({ transport: transportOf(walletRequest(session.wallet.provider)) })
+  const client = walletClient(session)
   if ((await getChainId(client)) === chain.id) return
   progress(`Approve the switch to ${chain.name} in your wallet.`)
   try {
     await switchChain(client, chain).catch(async (error: unknown) => {
       const canAdd = chain.rpcUrls.default.http.length > 0
       if (!canAdd || !causes(error).some(({ code }) => code === UNKNOWN_CHAIN)) throw error
-      await addChain(client, { chain })
+      await addChain(client, { chain }).catch((cause: unknown) => {
+        throw explainError(cause).kind === 'user-rejected' ? cause : cannotAdd(chain, cause)
+      })
       await switchChain(client, chain)
     })
-  } catch {
-    // The remedy is the same whether the user declined or the wallet cannot switch.
+  } catch (error) {
+    // The remedy below is the same whether the user declined or the wallet cannot switch.
+    if (error instanceof Problem) throw error
   }
   if ((await getChainId(client)) === chain.id) return
   throw new Problem(
@@ -60,6 +81,11 @@ export function signerFor<C extends Chain>(
     // The chain ID makes the wallet reject the request if its network has changed meanwhile.
     const params = [{ ...transaction, chainId: toHex(chain.id) }]
     const result = await walletRequest(session.wallet.provider)({ method: call.method, params })
+    if (call.method !== 'eth_signTransaction') {
+      // If the wallet does not tell, the first status learns the origin from the endpoint.
+      const hash = result as Hash
+      rememberOrigin(hash, await getOrigin(walletClient(session), { hash }).catch(() => null))
+    }
     progress(`Waiting for ${chain.name} to include the transaction…`)
     return result
   }
@@ -67,15 +93,24 @@ export function signerFor<C extends Chain>(
   return createClient({ account, chain, transport: transportOf(request), ccipRead: false })
 }
 
-/** Waits until a transaction has succeeded, also if the user speeds it up in the wallet. */
-export async function confirmed(client: Client, sent: Promise<Hash>): Promise<void> {
-  let cancelled = false
-  const { status } = await waitForTransactionReceipt(client, {
-    hash: await sent,
-    timeout: 0,
-    onReplaced: ({ reason }) => (cancelled = reason !== 'repriced'),
-  })
-  if (status === 'success' && !cancelled) return
-  const title = `The transaction was ${cancelled ? 'replaced' : 'reverted'}`
-  throw new Problem(title, 'It had no effect, except for its gas. Try again.')
+/**
+ * Waits until a transaction has succeeded, also if the user speeds it up in the wallet. An outage
+ * does not end the wait, because its error would ask the user to send the transaction again.
+ */
+export async function confirmed(client: Client, sent: Hash | Promise<Hash>): Promise<void> {
+  const hash = await sent
+  const onStatus = ({ origin }: TransactionStatus) => rememberOrigin(hash, origin)
+  for (;;) {
+    try {
+      await confirmTransaction(client, { hash, origin: recallOrigin(hash), onStatus })
+      return
+    } catch (error) {
+      const { kind, message } = explainError(error)
+      if (kind !== 'unreachable' && kind !== 'unknown') {
+        const title = `The transaction ${kind === 'reverted' ? 'failed' : 'was replaced'}`
+        throw new Problem(title, message)
+      }
+      await new Promise((resolve) => setTimeout(resolve, client.pollingInterval))
+    }
+  }
 }

@@ -62,14 +62,15 @@ export type Visitor = {
 export async function newVisitor(
   { expect, onTestFinished }: TestContext,
   funds?: Funds,
+  network = devnet,
 ): Promise<Visitor> {
-  const user = await devnet.newUser(funds)
-  const site = await Site.start(dist, devnet.manifest)
+  const user = await network.newUser(funds)
+  const site = await Site.start(dist, network.manifest)
   const context = await browser.newContext({ viewport: DESKTOP, reducedMotion: 'reduce' })
   context.setDefaultTimeout(DEADLINE_MS)
   const faults: string[] = []
-  const origins = [site.url, site.l1Url].map((url) => new URL(url).origin)
   context.on('request', (request) => {
+    const origins = [site.url, site.l1Url].map((url) => new URL(url).origin)
     if (!origins.includes(new URL(request.url()).origin)) faults.push(request.url())
   })
   context.on('weberror', (error) => faults.push(String(error.error())))
@@ -86,7 +87,7 @@ export async function newVisitor(
   })
 
   async function addWallet(info: TestWallet['info']): Promise<TestWallet> {
-    const { l1_chain_id: chainId, l1_rpc: url } = devnet.manifest
+    const { l1_chain_id: chainId, l1_rpc: url } = network.manifest
     const wallet = new TestWallet(info, user.account, { chainId, url })
     await wallet.install(context)
     return wallet

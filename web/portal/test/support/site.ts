@@ -30,6 +30,7 @@ export class Site {
   /** The text of `portal.json`, which is missing if this is undefined. */
   config?: string
   nodeIsUp = true
+  l1IsUp = true
   /** Edits the responses of L1. */
   editL1: Edit = (response) => response
   /** Edits the responses of the node. */
@@ -49,9 +50,11 @@ export class Site {
       response.setHeader('access-control-allow-headers', 'content-type')
       response.setHeader('access-control-max-age', 600)
       if (request.method === 'OPTIONS') return response.end()
+      if (!site.l1IsUp) return response.destroy()
       return forward(manifest.l1_rpc, request, response, site.editL1)
     })
-    const contracts = { consensus: manifest.consensus, bridge: manifest.bridge }
+    const { consensus, bridge, rewards } = manifest
+    const contracts = { consensus, bridge, rewards }
     site.config = JSON.stringify({ name: 'Summit', l1_rpc: site.l1Url, contracts })
     return site
   }

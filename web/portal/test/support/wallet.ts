@@ -3,6 +3,7 @@ import {
   type Hex,
   type LocalAccount,
   type RpcTransactionRequest,
+  type TransactionSerializableEIP1559,
   createWalletClient,
   http,
   toHex,
@@ -11,6 +12,12 @@ import {
 type Request = { method: string; params?: unknown[] }
 type Network = { chainId: Hex; chainName: string; rpcUrls: [string] }
 type Response = { result?: unknown; error?: { code: number; message: string } }
+
+type Sent = { chainId: number; to?: Hex | null; hash: Hex }
+type Prepared = TransactionSerializableEIP1559 & { nonce: number }
+
+/** MetaMask's rule for the endpoint of a network that a page adds. */
+const ALLOWED_URL = /^(https:|http:\/\/(localhost|127\.0\.0\.1)[:/])/
 
 function failure(code: number, message: string): Error {
   return Object.assign(new Error(message), { code })
@@ -23,17 +30,22 @@ export class TestWallet {
   /** The networks that the page added. */
   readonly added: Network[] = []
   /** The transactions that the wallet sent. */
-  readonly sent: { chainId: number; to?: Hex | null; hash: Hex }[] = []
+  readonly sent: Sent[] = []
   /** Most browser wallets lack `eth_signTransaction`. */
   signsWithoutSending = false
+  /** Keeps the next transaction pending until `release`, by leaving out the nonce before it. */
+  holdsNext = false
+  /** A gas limit that the wallet's user has entered. */
+  gas?: bigint
   chainId: number
+  private held?: Prepared
   private authorised = false
   private readonly endpoints: Map<number, string>
   private context?: BrowserContext
 
   constructor(
     readonly info: { name: string; rdns: string; icon?: string },
-    readonly account: LocalAccount,
+    private account: LocalAccount,
     l1: { chainId: number; url: string },
   ) {
     this.chainId = l1.chainId
@@ -77,8 +89,32 @@ export class TestWallet {
   /** Selects a network, as the user can do inside the wallet. */
   async select(chainId: number): Promise<void> {
     this.chainId = chainId
+    await this.emit('chainChanged')
+  }
+
+  /** Selects another account. */
+  async use(account: LocalAccount): Promise<void> {
+    this.account = account
+    await this.emit('accountsChanged')
+  }
+
+  /** Lets the held transaction into a block, after replacing it as MetaMask's two buttons do. */
+  async release(replacement?: 'speed up' | 'cancel'): Promise<void> {
+    const held = this.held
+    if (!held) throw new Error('The wallet holds no transaction.')
+    this.held = undefined
+    const nothing = { to: this.account.address, data: undefined, value: 0n }
+    const fees = {
+      maxFeePerGas: 2n * (held.maxFeePerGas ?? 0n),
+      maxPriorityFeePerGas: 2n * (held.maxPriorityFeePerGas ?? 0n),
+    }
+    if (replacement) await this.send({ ...held, ...fees, ...(replacement === 'cancel' && nothing) })
+    await this.send({ ...held, ...nothing, nonce: held.nonce - 1 })
+  }
+
+  private async emit(event: string): Promise<void> {
     for (const page of this.context?.pages() ?? []) {
-      await page.evaluate((name) => dispatchEvent(new Event(name)), `${this.info.rdns}chainChanged`)
+      await page.evaluate((name) => dispatchEvent(new Event(name)), this.info.rdns + event)
     }
   }
 
@@ -94,6 +130,9 @@ export class TestWallet {
         return toHex(this.chainId)
       case 'wallet_addEthereumChain': {
         const network = params[0] as Network
+        if (!ALLOWED_URL.test(network.rpcUrls[0])) {
+          throw failure(-32602, 'Expected an array with at least one valid string HTTPS url')
+        }
         this.added.push(network)
         this.endpoints.set(Number(network.chainId), network.rpcUrls[0])
         return null
@@ -106,12 +145,15 @@ export class TestWallet {
       }
       case 'eth_signTransaction':
         if (!this.signsWithoutSending) throw failure(4200, 'The method is not supported.')
-        return this.sign(params[0] as RpcTransactionRequest)
+        return this.account.signTransaction(await this.prepare(params[0] as RpcTransactionRequest))
       case 'eth_sendTransaction': {
-        const request = params[0] as RpcTransactionRequest
-        const serializedTransaction = await this.sign(request)
-        const hash = await this.client().sendRawTransaction({ serializedTransaction })
-        this.sent.push({ chainId: this.chainId, to: request.to, hash })
+        const transaction = await this.prepare(params[0] as RpcTransactionRequest)
+        if (this.holdsNext) {
+          transaction.nonce++
+          ;[this.held, this.holdsNext] = [transaction, false]
+        }
+        const hash = await this.send(transaction)
+        this.sent.push({ chainId: this.chainId, to: transaction.to, hash })
         return hash
       }
       default:
@@ -125,15 +167,19 @@ export class TestWallet {
     return createWalletClient({ account: this.account, transport: http(url, { timeout: 60_000 }) })
   }
 
-  private async sign({ to, data, value, gas }: RpcTransactionRequest): Promise<Hex> {
-    const request = await this.client().prepareTransactionRequest({
+  private async prepare({ to, data, value, gas }: RpcTransactionRequest): Promise<Prepared> {
+    return this.client().prepareTransactionRequest({
       chain: null,
       type: 'eip1559',
       to,
       data,
       value: value && BigInt(value),
-      gas: gas && BigInt(gas),
+      gas: this.gas ?? (gas && BigInt(gas)),
     })
-    return this.account.signTransaction(request)
+  }
+
+  private async send(transaction: Prepared): Promise<Hex> {
+    const serializedTransaction = await this.account.signTransaction(transaction)
+    return this.client().sendRawTransaction({ serializedTransaction })
   }
 }

@@ -1,24 +1,8 @@
-import type { BridgeState, Proposal } from '@ande/sdk'
+import type { BridgeState } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { count, date } from '../../format.ts'
 import { Notice } from '../../ui/Notice.tsx'
-
-function describeProposal(proposal: Proposal, now: number): string {
-  const { validatorsApproved, attestersApproved, earliestAt, dueAt } = proposal
-  const approvers = [validatorsApproved && 'validators', attestersApproved && 'attesters']
-    .filter(Boolean)
-    .join(' and the ')
-  const votes = approvers
-    ? `The ${approvers} have approved it.`
-    : 'Neither the validators nor the attesters have approved it yet.'
-  const from = (time: number) => (time > now ? `from ${date(time)}` : 'at any moment')
-  const due = dueAt === null ? [] : [`Unless it is vetoed, it can take effect ${from(dueAt)}.`]
-  const sooner =
-    dueAt === null || dueAt > Math.max(earliestAt, now)
-      ? [`With the approval of both, it can take effect ${from(earliestAt)}.`]
-      : []
-  return [votes, ...due, ...sooner].join(' ')
-}
+import { ProposalNotice } from '../ProposalNotice.tsx'
 
 function describeExit({ exitBlock }: BridgeState): string {
   return exitBlock === null
@@ -29,20 +13,21 @@ function describeExit({ exitBlock }: BridgeState): string {
 /** Warns of everything that stops the bridge or changes its rules. */
 export function BridgeNotices({ bridge }: { bridge: BridgeState }): JSX.Element {
   const { struckAt, proposal, recordsOverdueSince, endsAt } = bridge
-  const { pausedUntil, successor, nextVerifier } = bridge
-  const proposed = proposal && (
-    <Notice tone="warning" title="The owner has proposed a change to the bridge">
-      Proposal {`${proposal.id}`} of {date(proposal.proposedAt)} can change who controls the funds.{' '}
-      {describeProposal(proposal, bridge.now)} It lapses on {date(proposal.lapsesAt)}. Take your
-      funds out unless you trust it.
-    </Notice>
-  )
+  const { batchesPausedUntil, pausedUntil, successor, nextVerifier } = bridge
+  const proposed = proposal && <ProposalNotice proposal={proposal} now={bridge.now} />
+  if (bridge.hasMoved) {
+    return (
+      <Notice tone="error" title="Another contract has taken the bridge over">
+        The contract <code>{successor?.address}</code> controls all funds, and this bridge takes no
+        more transfers. Ask the chain's owner how to reach your funds.
+      </Notice>
+    )
+  }
   if (bridge.hasEnded) {
     return (
       <>
         <Notice tone="error" title="The bridge has ended">
-          It takes no more transfers. It {describeExit(bridge)}. Recover your funds with the command{' '}
-          <code>ande bridge exit</code>.
+          It takes no more transfers. It {describeExit(bridge)}. Recover your funds under Bridge.
         </Notice>
         {proposed}
       </>
@@ -68,6 +53,12 @@ export function BridgeNotices({ bridge }: { bridge: BridgeState }): JSX.Element 
         <Notice tone="warning" title="The chain is not running">
           It is halted or has not launched, so the bridge rejects deposits. You can still claim
           withdrawals that are attested.
+        </Notice>
+      )}
+      {batchesPausedUntil !== null && (
+        <Notice tone="warning" title="The guardian has paused batches">
+          Until {date(batchesPausedUntil)}, nothing on the rollup settles on L1. New withdrawals
+          wait until then, and L1 enforces no deposit or forced transaction.
         </Notice>
       )}
       {pausedUntil !== null && (

@@ -1,10 +1,20 @@
-import { type BridgeState, type TokenCap, deposit, getTokenCap, withdraw } from '@ande/sdk'
+import { type BridgeState, deposit, getTokenCap, withdraw } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Address } from 'viem'
+import { getGasPrice } from 'viem/actions'
 import { balanceOf, requireBalance } from '../../balance.ts'
-import { ETHER, type Unit, amount, duration, parseAddress, parseAmount } from '../../format.ts'
+import {
+  ETHER,
+  type Unit,
+  amount,
+  date,
+  duration,
+  parseAddress,
+  parseAmount,
+} from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
+import { useDraft } from '../../hooks/draft.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
@@ -13,33 +23,52 @@ import { Icon } from '../../ui/Icon.tsx'
 import { Fact, Facts } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
 import { Submit } from '../../wallet/prompts.tsx'
+import { confirmed } from '../../wallet/signer.ts'
 import { AddToken } from './AddToken.tsx'
 import { AssetField } from './AssetField.tsx'
 import type { Direction, Entry } from './history.ts'
+import { capacityOf, largestAmount } from './limits.ts'
 import type { Tokens } from './tokens.ts'
 
 const DIRECTIONS: Record<Direction, string> = { deposit: 'Deposit', withdrawal: 'Withdraw' }
 
-/** Describes how much more of an asset the bridge takes. */
-function describeCapacity({ cap, balance }: TokenCap, unit: Unit): string {
-  return cap === null ? 'Any amount' : amount(cap > balance ? cap - balance : 0n, unit)
-}
-
-type TermsProps = { bridge?: BridgeState; isDeposit: boolean; token?: Address; unit?: Unit }
-
-function Terms({ bridge, isDeposit, token, unit }: TermsProps): JSX.Element {
+/** Returns the result of `capacityOf` for ether or a token, once it is known. */
+function useCapacity(bridge?: BridgeState, token?: Address): bigint | null | undefined {
   const { l1, chain } = usePortal()
   const tokenCap = useL1Poll(
     async () => token && getTokenCap(l1, { targetChain: chain, token }),
     [token],
   )
   // Unlike a token's cap, that of the bridge is null while it takes nothing.
-  const capacity = bridge?.cap === null ? { cap: 0n, balance: 0n } : token ? tokenCap.data : bridge
+  if (bridge?.cap === null) return 0n
+  const cap = token ? tokenCap.data : bridge
+  return cap && capacityOf(cap)
+}
+
+function describeWait({ delay, struckAt, batchesPausedUntil, cap }: BridgeState): string {
+  if (struckAt !== null || cap === null) return 'Unknown; see the notice above'
+  const batch = batchesPausedUntil ? `A batch after ${date(batchesPausedUntil)}` : 'A batch'
+  return `${batch}, then ${duration(delay)}`
+}
+
+type TermsProps = {
+  bridge?: BridgeState
+  isDeposit: boolean
+  token?: Address
+  unit?: Unit
+  capacity?: bigint | null
+}
+
+function Terms({ bridge, isDeposit, token, unit, capacity }: TermsProps): JSX.Element {
   return isDeposit ? (
     <Facts>
       <Fact name="Bridge fee">{bridge ? `${amount(bridge.fee, ETHER)} plus gas` : '–'}</Fact>
       <Fact name="Left under the cap">
-        {capacity && unit ? describeCapacity(capacity, unit) : '–'}
+        {capacity === null
+          ? 'Any amount'
+          : unit && capacity !== undefined
+            ? amount(capacity, unit)
+            : '–'}
       </Fact>
       <Fact name="Arrives">When its L1 block is final</Fact>
       <Fact name="Withdrawal delay">{bridge ? duration(bridge.delay) : '–'}</Fact>
@@ -47,7 +76,7 @@ function Terms({ bridge, isDeposit, token, unit }: TermsProps): JSX.Element {
   ) : (
     <Facts>
       <Fact name="Cost">Gas now, and L1 gas to claim</Fact>
-      <Fact name="Wait">{bridge ? `A batch, then ${duration(bridge.delay)}` : '–'}</Fact>
+      <Fact name="Wait">{bridge ? describeWait(bridge) : '–'}</Fact>
       {!token && bridge && !bridge.capabilities.hasAdmin && (
         <Fact name="Limit left today">{amount(bridge.leftToday, ETHER)}</Fact>
       )}
@@ -61,10 +90,11 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
   const portal = usePortal()
   const { l1, l2, account } = portal
   const action = useAction()
-  const [direction, setDirection] = useState<Direction>('deposit')
-  const [selected, setSelected] = useState<Address>()
-  const [text, setText] = useState('')
-  const [recipient, setRecipient] = useState('')
+  const [direction, setDirection] = useDraft<Direction>('direction', 'deposit')
+  const [selected, setSelected] = useDraft<Address | undefined>('asset', undefined)
+  const [text, setText] = useDraft('amount', '')
+  const [recipient, setRecipient] = useDraft('recipient', '')
+  const [showsRecipient, setShowsRecipient] = useState(recipient !== '')
   const [adding, setAdding] = useState(false)
   const [acceptProposal, setAcceptProposal] = useState<bigint>()
 
@@ -73,10 +103,16 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
   const token = tokens.data?.find(({ l1Token }) => l1Token === selected)
   const [source, target] = isDeposit ? [l1, l2] : [l2, l1]
   const held = isDeposit ? token?.l1Token : token?.l2Token
-  const balance = useL1Poll(
-    async () => account && balanceOf(source, account, held),
+  const funds = useL1Poll(
+    async () => account && Promise.all([balanceOf(source, account, held), getGasPrice(source)]),
     [account, source, held],
   )
+  const [balance, gasPrice = 0n] = funds.data ?? []
+  const capacity = useCapacity(bridge, selected)
+  const max =
+    bridge && balance !== undefined && capacity !== undefined
+      ? largestAmount({ bridge, isDeposit, isEther: !selected, balance, gasPrice, capacity })
+      : undefined
   // Without this, an amount that was meant in tokens would be sent as ether.
   const unit = selected ? token : ETHER
 
@@ -100,13 +136,19 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
         time: Math.floor(Date.now() / 1000),
       })
       setText('')
-      const next = isDeposit ? 'It arrives by itself.' : 'Return to claim it when it is ready.'
+      await confirmed(source, hash)
+      const next = isDeposit ? 'It needs no further step.' : 'Return to claim it when it is ready.'
       return `Your ${direction} of ${amount(value, unit)} is sent. ${next} You can close this page.`
     })
 
   const turn = (next: Direction) => {
     setDirection(next)
     action.reset()
+  }
+  // Closing the section clears the field, so that no hidden recipient gets the funds.
+  const toggle = (isOpen: boolean) => {
+    setShowsRecipient(isOpen)
+    if (!isOpen) setRecipient('')
   }
   const added = (address: Address) => {
     tokens.add(address)
@@ -136,12 +178,12 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
         <AmountField
           label="Amount"
           unit={unit}
-          balance={balance.data}
+          balance={balance}
+          max={max}
           value={text}
           onChange={setText}
         />
-        {/* Closing the section clears the field, so that no hidden recipient gets the funds. */}
-        <details onToggle={(event) => event.currentTarget.open || setRecipient('')}>
+        <details open={showsRecipient} onToggle={(event) => toggle(event.currentTarget.open)}>
           <summary>Send to another account</summary>
           <HexField
             label="Recipient"
@@ -150,7 +192,13 @@ export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
             onChange={setRecipient}
           />
         </details>
-        <Terms bridge={bridge} isDeposit={isDeposit} token={selected} unit={unit} />
+        <Terms
+          bridge={bridge}
+          isDeposit={isDeposit}
+          token={selected}
+          unit={unit}
+          capacity={capacity}
+        />
         {isDeposit && proposalId !== undefined && (
           <Checkbox
             label={`I trust the owner's proposal ${proposalId}`}

@@ -1,14 +1,16 @@
 import { claimWithdrawal, getDepositStatus, getWithdrawalStatus, retryDeposit } from '@ande/sdk'
 import type { DepositStatus, MessageId, WithdrawalStatus } from '@ande/sdk'
 import type { JSX } from 'preact'
-import type { Address } from 'viem'
-import { ETHER, amount, date } from '../../format.ts'
+import { useEffect, useState } from 'preact/hooks'
+import type { Address, Hash } from 'viem'
+import { type Unit, amount, date } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
-import type { Remembered } from '../../hooks/remembered.ts'
+import { withOrigin } from '../../origins.ts'
 import { type Portal, usePortal } from '../../portal.ts'
 import { Button } from '../../ui/controls.tsx'
 import { Hex } from '../../ui/Hex.tsx'
+import { ShowHidden, useHidden } from '../../ui/Hidden.tsx'
 import { Icon } from '../../ui/Icon.tsx'
 import { Empty } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
@@ -18,35 +20,42 @@ import { type Journey, JourneyBadge, Timeline } from '../../ui/Timeline.tsx'
 import { confirmed } from '../../wallet/signer.ts'
 import { depositJourney, journeyInterval, withdrawalJourney } from '../journeys.ts'
 import { type Entry, useHistory } from './history.ts'
-import type { Token, Tokens } from './tokens.ts'
+import { type Tokens, unitOf } from './tokens.ts'
 
-type Progress = { status: DepositStatus | WithdrawalStatus; journey: Journey }
+type Status = DepositStatus | WithdrawalStatus
+type Progress = Status & { journey: Journey }
 
 async function readProgress({ l1, l2: l2Client }: Portal, entry: Entry): Promise<Progress> {
   async function read(id: MessageId): Promise<Progress> {
     if (entry.direction === 'deposit') {
       const status = await getDepositStatus(l1, { l2Client, ...id })
-      return { status, journey: depositJourney(status) }
+      return { ...status, journey: depositJourney(status) }
     }
     const status = await getWithdrawalStatus(l1, { l2Client, ...id })
-    return { status, journey: withdrawalJourney(status) }
+    return { ...status, journey: withdrawalJourney(status) }
   }
   const { hash, number } = entry
+  if (number === undefined) return withOrigin(entry.sentAs ?? hash, read)
   const progress = await read({ hash })
   // A transaction can send several transfers, and an endpoint can forget an old receipt.
-  const isOther = !('number' in progress.status) || progress.status.number !== number
-  return number !== undefined && isOther ? read({ number }) : progress
+  return 'number' in progress && progress.number === number ? progress : read({ number })
 }
 
-const REMEDIES: Partial<Record<Progress['status']['status'], string>> = {
+const REMEDIES: Partial<Record<Status['status'], string>> = {
   'ready-to-claim': 'Claim',
   'ready-to-collect': 'Collect',
   rejected: 'Retry',
 }
 
-type ItemProps = { entry: Entry; token?: Token; onForget(): void }
+type ItemProps = {
+  entry: Entry
+  unit: Unit
+  /** Reports the transaction that carries the transfer, which changes if the wallet speeds it up. */
+  onMined(hash: Hash): void
+  onHide(): void
+}
 
-function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
+function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element {
   const portal = usePortal()
   const { l1, l2, account } = portal
   const action = useAction()
@@ -55,9 +64,10 @@ function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
     [],
     ({ journey }) => journeyInterval(journey),
   )
-  const { status, journey } = progress.data ?? {}
+  const [status, journey] = [progress.data, progress.data?.journey]
+  const mined = status && 'number' in status ? status.hash : undefined
+  useEffect(() => mined && onMined(mined), [mined])
   const isDeposit = entry.direction === 'deposit'
-  const unit = entry.token ? (token ?? { symbol: 'token units', decimals: 0 }) : ETHER
   const kind = isDeposit ? 'Deposit' : entry.isReturn ? 'Returned deposit' : 'Withdrawal'
   const title = `${kind} of ${amount(BigInt(entry.amount), unit)}`
 
@@ -73,8 +83,8 @@ function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
     })
 
   const remedy = status && REMEDIES[status.status]
-  // The wallet may have dropped or replaced a transaction that no log shows.
-  const canForget = entry.number === undefined && journey?.current === 0
+  // The wallet may have dropped a transaction that no log shows.
+  const canHide = entry.number === undefined && journey?.current === 0
   return (
     <li class="stack" aria-label={title}>
       <div class="card-head">
@@ -94,11 +104,11 @@ function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
           {remedy}
         </Button>
       )}
-      <Outcome state={action.state} />
+      <Outcome state={action.state} takesFocus />
       <small class="meta">
         {entry.time && <span>{date(entry.time)}</span>}
         <span>
-          Transaction <Hex value={entry.hash} />
+          Transaction <Hex value={status?.hash ?? entry.hash} />
         </span>
         {entry.token && (
           <span>
@@ -110,8 +120,8 @@ function TransferItem({ entry, token, onForget }: ItemProps): JSX.Element {
             To <Hex value={entry.to} />
           </span>
         )}
-        {canForget && (
-          <button type="button" class="link" onClick={onForget}>
+        {canHide && (
+          <button type="button" class="link" onClick={onHide}>
             Hide
           </button>
         )}
@@ -125,27 +135,36 @@ function keyOf(entry: Entry, entries: Entry[]): string {
   return `${entry.hash}:${entries.filter(({ hash }) => hash === entry.hash).indexOf(entry)}`
 }
 
-type Props = { account: Address; tokens: Tokens; sent: Remembered<Entry> }
+type Props = { account: Address; tokens: Tokens; sent: Entry[] }
 
 export function Transfers({ account, tokens, sent }: Props): JSX.Element {
-  const known = tokens.data ?? []
-  const addresses = known.map(({ l1Token }) => l1Token)
-  const history = useHistory(account, addresses, sent.items)
+  const addresses = (tokens.data ?? []).map(({ l1Token }) => l1Token)
+  const hidden = useHidden(`transfers:${account}`)
+  const [mined, setMined] = useState<Record<Hash, Hash>>({})
+  // Under the hash of its replacement, a transfer that was sped up merges with its log.
+  const shown = sent
+    .filter(({ hash }) => !hidden.items.includes(hash))
+    .map((entry) => ({ ...entry, hash: mined[entry.hash] ?? entry.hash, sentAs: entry.hash }))
+  const history = useHistory(account, addresses, shown)
   const empty = <Empty icon="bridge">Your deposits and withdrawals will appear here.</Empty>
   return (
-    <SearchResults search={history} empty={empty}>
-      {(entries) => (
-        <ul class="entries">
-          {entries.map((entry) => (
-            <TransferItem
-              key={keyOf(entry, entries)}
-              entry={entry}
-              token={known.find(({ l1Token }) => l1Token === entry.token)}
-              onForget={() => sent.remove(entry)}
-            />
-          ))}
-        </ul>
-      )}
-    </SearchResults>
+    <>
+      <SearchResults search={history} empty={empty}>
+        {(entries) => (
+          <ul class="entries">
+            {entries.map((entry) => (
+              <TransferItem
+                key={keyOf(entry, entries)}
+                entry={entry}
+                unit={unitOf(tokens, entry.token)}
+                onMined={(hash) => setMined((all) => ({ ...all, [entry.sentAs ?? hash]: hash }))}
+                onHide={() => hidden.add(entry.sentAs ?? entry.hash)}
+              />
+            ))}
+          </ul>
+        )}
+      </SearchResults>
+      <ShowHidden hidden={hidden} />
+    </>
   )
 }

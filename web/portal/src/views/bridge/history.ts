@@ -12,6 +12,8 @@ export type Direction = 'deposit' | 'withdrawal'
 export type Entry = {
   direction: Direction
   hash: Hash
+  /** The hash that the wallet returned to this browser, before any replacement. */
+  sentAs?: Hash
   to: Address
   /** A decimal number in the smallest unit, because JSON has no large integers. */
   amount: string
@@ -57,7 +59,7 @@ function entriesOf(client: Client, direction: Direction) {
   })
 }
 
-/** Finds an account's transfers in the logs of both chains, and adds those that were just sent. */
+/** Finds an account's transfers in the logs of both chains, and adds those that no log shows. */
 export function useHistory(address: Address, tokens: Address[], sent: Entry[]): Search<Entry> {
   const { l1, l2, chain } = usePortal()
   const [asDeposits, asWithdrawals] = useMemo(
@@ -78,10 +80,12 @@ export function useHistory(address: Address, tokens: Address[], sent: Entry[]): 
   const logged = [deposits, withdrawals].flatMap(({ data }) => data?.items ?? [])
   const unlogged = sent.filter(({ hash }) => !logged.some((entry) => entry.hash === hash))
   const items = [...unlogged, ...logged].sort((a, b) => (b.time ?? 0) - (a.time ?? 0))
-  const hasOlder = Boolean(deposits.data?.hasOlder || withdrawals.data?.hasOlder)
+  const [older] = [deposits, withdrawals]
+    .flatMap(({ data }) => data?.older ?? [])
+    .sort((a, b) => b.reach - a.reach)
   const isKnown = items.length > 0 || (deposits.data && withdrawals.data)
   return {
-    data: isKnown ? { items, hasOlder } : undefined,
+    data: isKnown ? { items, older } : undefined,
     error: deposits.error ?? withdrawals.error,
     searchOlder: () => [deposits, withdrawals].forEach((search) => search.searchOlder()),
   }

@@ -1,6 +1,6 @@
 import { type TokenPair, getTokenPair, getTokenPairs } from '@ande/sdk'
 import { type Address, isAddress } from 'viem'
-import type { Unit } from '../../format.ts'
+import { ETHER, type Unit } from '../../format.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import type { Polled } from '../../hooks/poll.ts'
 import { useRemembered } from '../../hooks/remembered.ts'
@@ -16,6 +16,14 @@ export type Tokens = Polled<Token[]> & { add(l1Token: Address): void }
 function usable(pair: TokenPair | null): Token[] {
   if (!pair?.isDeployed || pair.decimals === null) return []
   return [{ ...pair, decimals: pair.decimals, symbol: pair.symbol || 'tokens' }]
+}
+
+/** Returns the unit of an L1 token, or of ether without one. */
+export function unitOf(tokens: Tokens, token: Address | null | undefined): Unit {
+  if (!token) return ETHER
+  return (
+    tokens.data?.find(({ l1Token }) => l1Token === token) ?? { symbol: 'token units', decimals: 0 }
+  )
 }
 
 /** Lists the tokens that the user has added, and then the first pairs of the bridge. */

@@ -1,12 +1,12 @@
 import { explainError } from '@ande/sdk'
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
 import { type Hex, isHex } from 'viem'
 import { getTransactionCount, prepareTransactionRequest, signTransaction } from 'viem/actions'
 import { balanceOf } from '../../balance.ts'
 import { causes } from '../../explain.ts'
 import { ETHER, parseAddress, parseAmount } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
+import { useDraft } from '../../hooks/draft.ts'
 import { usePoll } from '../../hooks/poll.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
@@ -46,9 +46,9 @@ export function Compose({ onSigned }: { onSigned(transaction: Decoded): void }):
   const portal = usePortal()
   const { l2, account, chain } = portal
   const action = useAction()
-  const [to, setTo] = useState('')
-  const [value, setValue] = useState('')
-  const [data, setData] = useState('')
+  const [to, setTo] = useDraft('forced-to', '')
+  const [value, setValue] = useDraft('forced-value', '')
+  const [data, setData] = useDraft('forced-data', '')
   const balance = usePoll(
     async () => account && balanceOf(l2, account),
     [account],

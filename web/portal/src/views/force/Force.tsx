@@ -2,9 +2,11 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Hash, isHash } from 'viem'
 import { useAction } from '../../hooks/action.ts'
+import { useDraft } from '../../hooks/draft.ts'
 import { useRemembered } from '../../hooks/remembered.ts'
 import { usePortal } from '../../portal.ts'
 import { Button, Choice, Form, HexField } from '../../ui/controls.tsx'
+import { ShowHidden, useHidden } from '../../ui/Hidden.tsx'
 import { Card, Empty } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
 import { L1Prompt } from '../../wallet/prompts.tsx'
@@ -18,7 +20,7 @@ const SOURCES = { paste: 'Paste it', wallet: 'Sign it here' }
 function Paste({ onSigned }: { onSigned(transaction: Decoded): void }): JSX.Element {
   const { chain } = usePortal()
   const action = useAction()
-  const [text, setText] = useState('')
+  const [text, setText] = useDraft('signed', '')
   const submit = () => action.run(async () => onSigned(await decodeSigned(text, chain.id)))
   return (
     <Form onSubmit={submit}>
@@ -37,7 +39,9 @@ function Paste({ onSigned }: { onSigned(transaction: Decoded): void }): JSX.Elem
 
 export function Force(): JSX.Element {
   const queued = useRemembered<Hash>('forced', isHash)
-  const [source, setSource] = useState<keyof typeof SOURCES>('paste')
+  const hidden = useHidden('forced')
+  const shown = queued.items.filter((hash) => !hidden.items.includes(hash))
+  const [source, setSource] = useDraft<keyof typeof SOURCES>('source', 'paste')
   const [reviewed, setReviewed] = useState<Decoded>()
   const Source = source === 'paste' ? Paste : Compose
   const onQueued = (hash: Hash) => {
@@ -53,14 +57,15 @@ export function Force(): JSX.Element {
           <Source onSigned={setReviewed} />
         </Card>
         <Card title="Forced from this browser">
-          {queued.items.length === 0 && (
+          {shown.length === 0 && (
             <Empty icon="force">The transactions that you force will appear here.</Empty>
           )}
           <ul class="entries">
-            {queued.items.map((hash) => (
-              <ForcedItem key={hash} hash={hash} onForget={() => queued.remove(hash)} />
+            {shown.map((hash) => (
+              <ForcedItem key={hash} hash={hash} onHide={() => hidden.add(hash)} />
             ))}
           </ul>
+          <ShowHidden hidden={hidden} />
         </Card>
       </div>
       <Review transaction={reviewed} onQueued={onQueued} onClose={() => setReviewed(undefined)} />

@@ -1,4 +1,4 @@
-import { type L2Client, forceTransaction, getForcedQueue } from '@ande/sdk'
+import { type L2Client, forceTransaction, getForcedQueue, getNodeStatus } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { type Hash, size } from 'viem'
 import { getBlock, getTransactionCount } from 'viem/actions'
@@ -15,6 +15,7 @@ import { Fact, Facts } from '../../ui/layout.tsx'
 import { Notice, Outcome } from '../../ui/Notice.tsx'
 import { Submit } from '../../wallet/prompts.tsx'
 import { type Decoded, skipReason } from './decode.ts'
+import { rememberSummary } from './summaries.ts'
 
 const CHECK_INTERVAL_MS = 5_000
 
@@ -26,18 +27,19 @@ async function findWarning(
   transaction: Decoded,
 ): Promise<{ title: string; text: string } | undefined> {
   const { from: address, hash } = transaction
-  const [nonce, balance, block] = await Promise.all([
+  const [nonce, balance, block, { chain }] = await Promise.all([
     getTransactionCount(l2, { address }),
     balanceOf(l2, address),
     getBlock(l2),
+    getNodeStatus(l2),
   ])
   const receipt = await l2.request({ method: 'eth_getTransactionReceipt', params: [hash] })
   if (receipt) {
     const text = `Block ${BigInt(receipt.blockNumber)} includes it. Do not send it again.`
     return { title: 'This transaction has already executed', text }
   }
-  const outlook = { nonce, balance, baseFee: block.baseFeePerGas ?? 0n, maxGas: block.gasLimit }
-  const text = skipReason(transaction, outlook)
+  const rules = { fork: chain.fork, baseFee: block.baseFeePerGas ?? 0n, blockGas: block.gasLimit }
+  const text = skipReason(transaction, { nonce, balance, ...rules })
   return text ? { title: 'A block would skip this transaction', text } : undefined
 }
 
@@ -53,7 +55,9 @@ function Details({ transaction, onQueued }: Props): JSX.Element {
   const submit = () =>
     action.run(async (progress) => {
       const signers = await portal.signers(progress)
-      onQueued(await forceTransaction(signers.l1, { targetChain, serializedTransaction: raw }))
+      const queued = await forceTransaction(signers.l1, { targetChain, serializedTransaction: raw })
+      rememberSummary(queued, transaction)
+      onQueued(queued)
     })
 
   return (

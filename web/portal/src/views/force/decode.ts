@@ -13,6 +13,8 @@ import { Problem } from '../../problem.ts'
 
 /** The limit of the forced queue. */
 const MAX_BYTES = 32_768
+/** The highest gas limit of a transaction from Osaka on (EIP-7825). */
+const MAX_GAS = 2n ** 24n
 
 /** The fields of a signed transaction that a user should check. */
 export type Decoded = {
@@ -26,6 +28,8 @@ export type Decoded = {
   gas: bigint
   maxFeePerGas: bigint
   data: Hex
+  /** The gas for its access list and its authorizations. */
+  listGas: number
   /** Whether it hands control of an account to a contract (EIP-7702). */
   delegates: boolean
 }
@@ -62,6 +66,8 @@ export async function decodeSigned(text: string, chainId: number): Promise<Decod
   if (parsed.type === 'eip4844') {
     throw new Problem('The rollup takes no blob transactions', 'Sign an ordinary transaction.')
   }
+  const accesses = (parsed.accessList ?? []).map((it) => 2_400 + 1_900 * it.storageKeys.length)
+  const authorizations = 25_000 * (parsed.authorizationList?.length ?? 0)
   return {
     raw,
     hash: keccak256(raw),
@@ -72,6 +78,7 @@ export async function decodeSigned(text: string, chainId: number): Promise<Decod
     gas: parsed.gas ?? 0n,
     maxFeePerGas: parsed.maxFeePerGas ?? parsed.gasPrice ?? 0n,
     data: parsed.data ?? '0x',
+    listGas: accesses.reduce((sum, gas) => sum + gas, authorizations),
     delegates: parsed.type === 'eip7702',
   }
 }
@@ -81,8 +88,10 @@ export type Outlook = {
   nonce: number
   balance: bigint
   baseFee: bigint
-  /** The highest gas limit that a block can hold. */
-  maxGas: bigint
+  /** The gas limit of a block. */
+  blockGas: bigint
+  /** The hard fork in force. */
+  fork: string | null
 }
 
 /** Returns the reason why a block would skip a transaction that has not executed, and the remedy. */
@@ -91,20 +100,25 @@ export function skipReason(transaction: Decoded, outlook: Outlook): string | und
   if (nonce < outlook.nonce) {
     return `The sender has already used nonce ${nonce}. Check what that transaction did before you sign another.`
   }
-  const least = leastGas(transaction)
+  const { fork, blockGas } = outlook
+  const least = leastGas(transaction, fork !== 'cancun')
+  const isCapped = fork !== 'cancun' && fork !== 'prague' && MAX_GAS < blockGas
+  const most = isCapped ? MAX_GAS : blockGas
   const fault = [
     nonce > outlook.nonce && `The sender's next nonce is ${outlook.nonce}, not ${nonce}.`,
     outlook.balance < value + gas * maxFeePerGas && 'The sender cannot pay for it.',
     gas < least && `It needs a gas limit of at least ${count(least)}.`,
-    gas > outlook.maxGas && `Its gas limit is above ${count(outlook.maxGas)}.`,
+    gas > most && `Its gas limit is above ${count(most)}.`,
     maxFeePerGas < outlook.baseFee &&
       `Its maximum fee is below the base fee of ${amount(outlook.baseFee, GWEI)}.`,
   ].find(Boolean)
   return fault ? `${fault} Correct it and sign again, or you pay the fee for nothing.` : undefined
 }
 
-/** Returns the gas that a transaction needs under every fork before any code runs. */
-function leastGas({ to, data }: Decoded): bigint {
-  const calldata = hexToBytes(data).reduce((gas, byte) => gas + (byte ? 16 : 4), 0)
-  return BigInt((to ? 21_000 : 53_000) + calldata)
+/** Returns a transaction's intrinsic gas, or the floor for its data (EIP-7623) if that is higher. */
+function leastGas({ to, data, listGas }: Decoded, hasFloor: boolean): bigint {
+  const bytes = hexToBytes(data)
+  const tokens = bytes.reduce((sum, byte) => sum + (byte ? 4 : 1), 0)
+  const creation = to ? 0 : 32_000 + 2 * Math.ceil(bytes.length / 32)
+  return BigInt(21_000 + Math.max(4 * tokens + creation + listGas, hasFloor ? 10 * tokens : 0))
 }

@@ -1,8 +1,8 @@
 import { getBatches, getFees, getNodeStatus, getSchedule, getValidatorSet } from '@ande/sdk'
-import type { L2Client } from '@ande/sdk'
+import { type L2Client, stalledSeconds } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { getFeeHistory } from 'viem/actions'
-import { count } from '../../format.ts'
+import { count, duration } from '../../format.ts'
 import { usePoll } from '../../hooks/poll.ts'
 import { usePortal } from '../../portal.ts'
 import { Fact, Facts } from '../../ui/layout.tsx'
@@ -34,6 +34,7 @@ export function Network(): JSX.Element {
   const polled = usePoll(() => readNetwork(l2), [], INTERVAL_MS)
   if (!polled.data) return <Pending of={polled} />
   const { status, set, batches, fees, history, schedule } = polled.data
+  const stalled = stalledSeconds(status)
   const settles = chain.sourceId !== undefined
   return (
     <>
@@ -41,11 +42,15 @@ export function Network(): JSX.Element {
       <Facts look="tiles">
         <Fact name="Latest block">{count(status.chain.latest)}</Fact>
         {settles && <Fact name="Settled on L1">{count(status.chain.finalized)}</Fact>}
-        <Fact name="Block time">{count(status.chain.block_time_ms)} ms</Fact>
+        {stalled === null ? (
+          <Fact name="Block time under load">{count(status.chain.block_time_ms)} ms</Fact>
+        ) : (
+          <Fact name="No block for">{duration(stalled)}</Fact>
+        )}
         <Fact name="Validators">{set?.members.length ?? '–'}</Fact>
       </Facts>
       <div class="columns">
-        {set && <StakeChart set={set} />}
+        {set && <StakeChart set={set} node={status} />}
         {schedule.length > 0 && <ScheduleChart schedule={schedule} />}
         {batches.length > 0 && <BatchChart batches={batches} />}
         <FeeChart fees={fees} history={history} />

@@ -1,4 +1,4 @@
-import type { NodeStatus, Validator } from '@ande/sdk'
+import { type NodeStatus, type Validator, stalledSeconds } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { amount, count, plain } from '../../format.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
@@ -29,10 +29,11 @@ export function ValidatorTable({ node }: { node: NodeStatus }): JSX.Element {
       {registry && (
         <Table
           caption="Registered validators"
-          columns={['Validator', 'Status', 'Objections', 'Stake', 'Owner', 'Endpoint']}
+          columns={['Validator', 'On L1', 'Node', 'Objections', 'Stake', 'Owner', 'Endpoint']}
           rows={registry.validators.map(({ id, status, stake, owner, endpoint }) => [
             id,
             <Badge tone={STATES[status][0]}>{STATES[status][1]}</Badge>,
+            <Presence id={id} node={node} />,
             <Objections blocks={node.validators?.find((it) => it.id === id)?.objections} />,
             amount(stake, registry.unit),
             <Hex value={owner} />,
@@ -48,6 +49,25 @@ export function ValidatorTable({ node }: { node: NodeStatus }): JSX.Element {
         </small>
       )}
     </Card>
+  )
+}
+
+/** Says what the node of this page knows about a validator's node. */
+function Presence({ id, node }: { id: number; node: NodeStatus }): JSX.Element {
+  const member = node.validators?.find((it) => it.id === id)
+  if (!member) return <>Not in the set</>
+  if (member.connected === false) return <Badge tone="error">Offline</Badge>
+  if (member.connected) return <Badge tone="success">Online</Badge>
+  if (stalledSeconds(node) !== null) return <>Unknown</>
+  // A certificate needs only a quorum, so a slow validator can be missing from it too.
+  const signer = member.signer.toLowerCase()
+  const hasSigned = node.blocks.some(({ signers }) =>
+    signers.some((it) => it.toLowerCase() === signer),
+  )
+  return hasSigned ? (
+    <Badge tone="success">Signing</Badge>
+  ) : (
+    <Badge tone="warning">Slow or offline</Badge>
   )
 }
 

@@ -1,10 +1,12 @@
-import type { Batch, Fees, ScheduleEntry, ValidatorSet } from '@ande/sdk'
+import { stalledSeconds } from '@ande/sdk'
+import type { Batch, Fees, NodeStatus, ScheduleEntry, ValidatorSet } from '@ande/sdk'
 import type { ComponentChildren, JSX } from 'preact'
 import type { FeeHistory } from 'viem'
 import { ETHER, GWEI, amount, count, percent, plural } from '../../format.ts'
 import { Bars, Columns, Lanes, type Span } from '../../ui/charts.tsx'
 import { Hex } from '../../ui/Hex.tsx'
 import { Card, Fact, Facts, Table, type Tone } from '../../ui/layout.tsx'
+import { offlineIds, remainingTolerance } from './presence.ts'
 
 /** The stake chart shows this many validators, and its table shows all. */
 const MAX_BARS = 10
@@ -23,7 +25,17 @@ function Figures({ of, ...table }: FiguresProps): JSX.Element {
   )
 }
 
-export function StakeChart({ set }: { set: ValidatorSet }): JSX.Element {
+function describeTolerance(set: ValidatorSet, node: NodeStatus): string {
+  if (stalledSeconds(node) !== null) return 'The node gets no blocks from these validators.'
+  const [offline, tolerance] = [offlineIds(node).length, remainingTolerance(set, node)]
+  const lead = offline ? `The node does not reach ${plural(offline, 'validator')}. ` : ''
+  const noun = offline ? 'further validator' : 'validator'
+  if (tolerance < 0) return `${lead}The others are no quorum.`
+  if (tolerance === 0) return `${lead}The failure of one ${noun} can stall the chain.`
+  return `${lead}The chain tolerates the failure of ${plural(tolerance, noun)}.`
+}
+
+export function StakeChart({ set, node }: { set: ValidatorSet; node: NodeStatus }): JSX.Element {
   const members = [...set.members].sort((a, b) => b.weight - a.weight)
   const share = (weight: number) => percent(weight / set.totalWeight)
   const data = members
@@ -37,9 +49,7 @@ export function StakeChart({ set }: { set: ValidatorSet }): JSX.Element {
       />
       <p class="muted">
         {members.length > MAX_BARS && `These are the largest ${MAX_BARS} of ${members.length}. `}
-        {set.faultTolerance > 0
-          ? `The chain tolerates the failure of ${plural(set.faultTolerance, 'validator')}.`
-          : 'The failure of one validator can stall the chain.'}
+        {describeTolerance(set, node)}
       </p>
       <Figures
         of="Stake"

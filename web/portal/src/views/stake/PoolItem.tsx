@@ -11,9 +11,10 @@ import { Button } from '../../ui/controls.tsx'
 import { Dialog } from '../../ui/Dialog.tsx'
 import { Hex } from '../../ui/Hex.tsx'
 import { Badge, Fact, Facts, type Tone } from '../../ui/layout.tsx'
-import { Outcome } from '../../ui/Notice.tsx'
+import { Notice, Outcome } from '../../ui/Notice.tsx'
 import { Pending } from '../../ui/Pending.tsx'
 import { confirmed } from '../../wallet/signer.ts'
+import { PoolRewards } from './PoolRewards.tsx'
 import { StakeForm } from './StakeForm.tsx'
 
 const STAGES: Record<Pool['status'], [Tone, string]> = {
@@ -21,6 +22,18 @@ const STAGES: Record<Pool['status'], [Tone, string]> = {
   staked: ['info', 'Staked'],
   unbonding: ['warning', 'Unbonding'],
   redeemable: ['neutral', 'Ended'],
+}
+
+/** Says what a slash has left. The bond takes the loss before the deposits do. */
+function describeSlash({ slash, bond, deposits }: Pool, unit: Unit): string {
+  const left = slash?.left ?? null
+  if (left === null)
+    return 'Redeeming shows what is left of your stake. Uncollected rewards are lost.'
+  const ofDeposits = left < deposits ? left : deposits
+  return (
+    `At most ${amount(ofDeposits, unit)} of the deposits of ${amount(deposits, unit)} are left, and ` +
+    `${amount(left - ofDeposits, unit)} of the bond of ${amount(bond, unit)}. Uncollected rewards are lost.`
+  )
 }
 
 type Props = { address: Address; unit: Unit; onStaked(): void }
@@ -66,7 +79,10 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
   }
 
   const { status, bond, deposits, capacity, validator } = pool
-  const [tone, stage] = STAGES[status]
+  const [tone, stage] = pool.slash ? (['error', 'Slashed'] as const) : STAGES[status]
+  // An account that has redeemed its shares still gets its part of later rewards.
+  const isInvolved =
+    Boolean(position?.shares) || account === pool.operator || status === 'redeemable'
   const canEnd = status === 'staked' && pool.seconds === 0 && Boolean(position?.shares)
   return (
     <li class="stack" aria-label={`Pool ${shortHex(address)}`}>
@@ -77,12 +93,20 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
         <Badge tone={tone}>{stage}</Badge>
       </div>
       {status === 'open' && <Meter fraction={Number(deposits) / Number(deposits + capacity)} />}
+      {pool.slash && (
+        <Notice tone="error" title="The pool's validator was slashed">
+          {describeSlash(pool, unit)}
+        </Notice>
+      )}
       <Facts look="grid">
-        <Fact name="Deposits">{amount(deposits, unit)}</Fact>
+        {!pool.slash && <Fact name="Deposits">{amount(deposits, unit)}</Fact>}
         {status === 'open' && <Fact name="Still takes">{amount(capacity, unit)}</Fact>}
-        {validator && <Fact name="Validator">{`${validator.id}, ${validator.status}`}</Fact>}
-        <Fact name="Operator's bond">{amount(bond, unit)}</Fact>
+        {validator && (
+          <Fact name="Validator">{`${validator.id}, ${pool.slash ? 'slashed' : validator.status}`}</Fact>
+        )}
+        {!pool.slash && <Fact name="Operator's bond">{amount(bond, unit)}</Fact>}
         <Fact name="Term">{duration(pool.term)}</Fact>
+        {pool.longestWait > 0 && <Fact name="Locked for up to">{duration(pool.longestWait)}</Fact>}
         <Fact name="Commission">{percent(pool.commissionBps / 10_000)}</Fact>
         <Fact name="Operator">
           <Hex value={pool.operator} />
@@ -90,8 +114,15 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
       </Facts>
       <p class="muted">{pool.description}</p>
       {polled.error ? <Pending of={polled} /> : null}
+      {validator && !pool.slash && isInvolved && (
+        <PoolRewards validatorId={validator.id} unit={unit} />
+      )}
       <div class="card-head">
-        <strong>{position?.shares ? `Your stake: ${amount(position.shares, unit)}` : null}</strong>
+        <strong>
+          {position?.shares
+            ? `Your ${pool.slash ? 'deposit' : 'stake'}: ${amount(position.shares, unit)}`
+            : null}
+        </strong>
         {status === 'open' && capacity > 0n && <Button onClick={open}>Stake</Button>}
         {canEnd && (
           <Button secondary busy={action.busy} onClick={end}>
@@ -104,7 +135,7 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
           </Button>
         ) : null}
       </div>
-      <Outcome state={staking ? { phase: 'idle' } : action.state} />
+      {!staking && <Outcome state={action.state} takesFocus />}
       <Dialog title="Stake in this pool" open={staking} onClose={() => setStaking(false)}>
         <StakeForm pool={pool} unit={unit} action={action} onStaked={staked} />
       </Dialog>

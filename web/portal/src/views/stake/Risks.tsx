@@ -5,7 +5,7 @@ export function Risks(): JSX.Element {
     <ul class="bullets muted">
       <li>
         <strong>Your tokens are locked</strong> until the pool has ended and unbonded, even if it
-        earns nothing.
+        earns nothing. Its validator can have up to 30 days of duty left after the term.
       </li>
       <li>
         <strong>You can lose everything</strong> if the operator gets the validator slashed. The

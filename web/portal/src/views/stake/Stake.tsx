@@ -1,4 +1,4 @@
-import { getPool, getPools, getStakingInfo } from '@ande/sdk'
+import { filterPools, getPool, getPools, getProposal, getStakingInfo } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Address, isAddress } from 'viem'
@@ -15,9 +15,12 @@ import { Outcome } from '../../ui/Notice.tsx'
 import { Pending } from '../../ui/Pending.tsx'
 import { SearchResults } from '../../ui/SearchResults.tsx'
 import { L1Prompt } from '../../wallet/prompts.tsx'
-import { stakeUnit } from '../validators.ts'
+import { ProposalNotice } from '../ProposalNotice.tsx'
+import { readRegistry, stakeUnit } from '../validators.ts'
 import { PoolItem } from './PoolItem.tsx'
 import { Risks } from './Risks.tsx'
+
+const LAUNCHED_INTERVAL_MS = 300_000
 
 function FindPool({ onFound }: { onFound(pool: Address): void }): JSX.Element {
   const { l1, chain } = usePortal()
@@ -57,8 +60,23 @@ export function Stake(): JSX.Element {
   )
   const pinned = useRemembered<Address>('pools', (item) => isAddress(item))
   const found = useSearch(l1, (range) => getPools(l1, { ...range, targetChain }), [])
-  const addresses = [...pinned.items, ...(found.data?.items ?? []).map(({ address }) => address)]
-  const pools = { ...found, data: found.data && { ...found.data, items: [...new Set(addresses)] } }
+  // A launched pool owns its validator, so the portal finds it however little of the logs it can read.
+  const launched = useL1Poll(
+    async () => {
+      const { validators } = await readRegistry(l1, targetChain)
+      return filterPools(l1, { targetChain, addresses: validators.map(({ owner }) => owner) })
+    },
+    [],
+    LAUNCHED_INTERVAL_MS,
+  )
+  const proposal = useL1Poll(() => getProposal(l1, { targetChain }), [])
+  const logged = (found.data?.items ?? []).map(({ address }) => address)
+  const addresses = [...pinned.items, ...logged, ...(launched.data ?? [])]
+  const isKnown = found.data !== undefined || addresses.length > 0
+  const pools = {
+    ...found,
+    data: isKnown ? { ...found.data, items: [...new Set(addresses)] } : undefined,
+  }
 
   const unit = info.data && stakeUnit(info.data)
   const figure = (value?: bigint) => (unit && value !== undefined ? amount(value, unit) : '–')
@@ -66,6 +84,7 @@ export function Stake(): JSX.Element {
   return (
     <>
       <L1Prompt />
+      {proposal.data && <ProposalNotice proposal={proposal.data} now={Date.now() / 1000} />}
       <Facts look="tiles">
         <Fact name="Your balance">{figure(balance.data)}</Fact>
         <Fact name="Total stake">{figure(info.data?.totalStake)}</Fact>

@@ -42,12 +42,15 @@ export function StakeForm({ pool, unit, action, onStaked }: Props): JSX.Element 
         label="Amount"
         unit={unit}
         balance={balance.data}
+        max={
+          balance.data !== undefined && balance.data > pool.capacity ? pool.capacity : balance.data
+        }
         value={text}
         onChange={setText}
       />
       <Risks />
       <Checkbox
-        label={`I accept these risks, and the term of ${duration(pool.term)} from the pool's launch.`}
+        label={`I accept these risks, and that my tokens can be locked for up to ${duration(pool.longestWait)}: until the launch, for the term of ${duration(pool.term)}, for the validator's remaining duty and for the unbonding delay.`}
         value={accepted}
         onChange={setAccepted}
       />
