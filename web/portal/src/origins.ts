@@ -5,10 +5,11 @@ import { recall, remember } from './storage.ts'
 
 export function recallOrigin(hash: Hash): Origin | undefined {
   try {
-    const { from, nonce, call } = JSON.parse(recall(`origin:${hash}`) ?? '') as Origin
-    return isAddress(from) && Number.isInteger(nonce) && isHash(call)
-      ? { from, nonce, call }
-      : undefined
+    const origin = JSON.parse(recall(`origin:${hash}`) ?? '') as Origin
+    const { from, nonce, call, mined } = origin
+    const isValid =
+      isAddress(from) && Number.isInteger(nonce) && isHash(call) && (!mined || isHash(mined.hash))
+    return isValid ? origin : undefined
   } catch {
     return undefined
   }

@@ -7,3 +7,6 @@ export class Problem extends Error {
     this.title = title
   }
 }
+
+/** Ends an action that the wallet completes by itself, so that the page cannot follow it. */
+export class Handover extends Problem {}

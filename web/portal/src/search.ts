@@ -14,6 +14,8 @@ export type Found<T> = {
     reach: number
     /** Whether the search goes on without the user. */
     continues: boolean
+    /** Why the search has stopped early, such as pruned history. */
+    error?: unknown
   }
 }
 
@@ -33,6 +35,7 @@ export class LogSearch<T> {
   private stableTo?: bigint
   private older: Page<T>['next'] = null
   private reach = 0
+  private error?: unknown
   private pagesLeft = PAGES_PER_REQUEST
   /** The range that the endpoint has last accepted. */
   private blockRange?: bigint
@@ -41,7 +44,7 @@ export class LogSearch<T> {
 
   /** Makes the next updates read further pages of older blocks. */
   extend(): void {
-    this.pagesLeft = PAGES_PER_REQUEST
+    ;[this.pagesLeft, this.error] = [PAGES_PER_REQUEST, undefined]
   }
 
   async update(): Promise<Found<T>> {
@@ -51,7 +54,10 @@ export class LogSearch<T> {
       if (stableTo >= 0n) await this.readOlder({ toBlock: stableTo })
       this.stableTo = stableTo >= 0n ? stableTo : -1n
     } else if (this.older && this.pagesLeft > 0) {
-      await this.readOlder(this.older)
+      // New entries must appear even if older blocks cannot be read.
+      await this.readOlder(this.older).catch(
+        (error: unknown) => ([this.pagesLeft, this.error] = [0, error]),
+      )
     }
     if (stableTo - this.stableTo >= REORG_MARGIN) {
       this.stable = [...(await this.readAll(this.stableTo + 1n, stableTo)), ...this.stable]
@@ -59,7 +65,7 @@ export class LogSearch<T> {
     }
     const items = [...(await this.readAll(this.stableTo + 1n, head)), ...this.stable]
     return this.older
-      ? { items, older: { reach: this.reach, continues: this.pagesLeft > 0 } }
+      ? { items, older: { reach: this.reach, continues: this.pagesLeft > 0, error: this.error } }
       : { items }
   }
 

@@ -88,7 +88,11 @@ test('a pool shows its uncollected rewards, and what a slash has left', async (c
   await adopt(pool)
   await rewardNextEpoch()
   // Without logs, the page finds the pool as the owner of a validator.
-  site.config = JSON.stringify({ ...JSON.parse(site.config ?? ''), l1_deployment_block: 1e9 })
+  const withoutLogs = (response: string, request: string) =>
+    request.includes('eth_getLogs')
+      ? JSON.stringify({ ...JSON.parse(response), result: [] })
+      : response
+  site.editL1 = withoutLogs
   const page = await open('stake')
   await connect(page)
   const item = entry(page, `Pool ${shortHex(pool)}`)
@@ -197,7 +201,10 @@ test('a holder ends the bridge and recovers the funds', async (context) => {
   await inspect(page, 'exit')
   const items = await sdk.getExitItems(l1, { l2Client: l2, address: holder.address })
   const [before, first] = [await l1.getBalance(holder), wallet.sent.length]
-  await button(exit, 'Claim on L1').click()
+  for (let left = items.length; left > 0; left--) {
+    await expect.poll(() => exit.getByRole('listitem').count()).toBe(left)
+    await button(exit, 'Claim').last().click()
+  }
   await sees(exit, 'The exit owes this account nothing')
   const receipts = await Promise.all(wallet.sent.slice(first).map(({ hash }) => onL1(hash)))
   const gas = receipts.reduce((sum, it) => sum + it.gasUsed * it.effectiveGasPrice, 0n)

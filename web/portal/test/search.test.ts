@@ -6,9 +6,10 @@ const PAGE_BLOCKS = 1_000n
 
 /** A chain whose logs are their block numbers. It counts the blocks that a search reads. */
 function fakeChain(head: bigint, logs: bigint[]) {
-  const chain = { head, logs, blocksRead: 0n }
+  const chain = { head, logs, blocksRead: 0n, oldest: 0n }
   async function page({ fromBlock = 0n, toBlock = 0n }: SearchParameters): Promise<Page<bigint>> {
     const first = toBlock - fromBlock < PAGE_BLOCKS ? fromBlock : toBlock - PAGE_BLOCKS + 1n
+    if (first < chain.oldest) throw 'pruned'
     chain.blocksRead += toBlock - first + 1n
     const items = chain.logs.filter((block) => block >= first && block <= toBlock).toReversed()
     const next = { fromBlock, toBlock: first - 1n, blockRange: PAGE_BLOCKS }
@@ -54,4 +55,14 @@ test('drops a log that a reorg removed, and catches up after a long absence', as
   await search.update()
   Object.assign(chain, { head: 5_000n, logs: [10n, 495n, 4_000n] })
   expect((await search.update()).items).toEqual([4_000n, 495n, 10n])
+})
+
+test('finds new logs although older blocks are pruned', async () => {
+  const { chain, search } = fakeChain(5_000n, [])
+  await search.update()
+  Object.assign(chain, { oldest: 3_500n, head: 5_001n, logs: [5_001n] })
+  expect(await search.update()).toMatchObject({
+    items: [5_001n],
+    older: { continues: false, error: 'pruned' },
+  })
 })

@@ -31,9 +31,14 @@ test.concurrent(
     wallet.holdsNext = true
     await transfer(page, 'Deposit', '2')
     await sees(entry(page, 'Deposit of 2 ETH'), 'Pending')
+    await page.getByRole('link', { name: 'Trust' }).click()
+    await sees(page, 'In short')
+    await page.goBack()
+    await sees(page, 'Waiting for L1')
+    expect(await page.getByLabel('Amount').inputValue()).toBe('')
     await wallet.release('cancel')
     await sees(entry(page, 'Deposit of 2 ETH'), /^Cancelled$/)
-    expect(await alert(page, 'was replaced')).toContain('had no effect')
+    expect(await alert(page, 'was cancelled')).toContain('had no effect')
 
     wallet.gas = 40_000n
     await transfer(page, 'Deposit', '3')

@@ -164,7 +164,8 @@ export async function getForcedStatus(
   // A block can take the transaction from the mempool at any time. The queue then skips it.
   const executed = await findReceipt(l2Client, transactionHash)
   if (executed) return included(queued, executed.blockNumber, executed.status === 'success')
-  if (!found) return { ...(await waitingForFinality(client, receipt.blockNumber)), ...queued }
+  if (!found)
+    return { ...(await waitingForFinality(client, l2Client, receipt.blockNumber)), ...queued }
   if (found.blockNumber === null) {
     const waiting = await waitingForBlock(l2Client)
     const limit = `From ${formatDate(deadline)}, L1 rejects batches that omit it.`
@@ -181,10 +182,11 @@ export async function getForcedStatus(
 }
 
 function included(queued: Queued, blockNumber: bigint, succeeded: boolean | null): ForcedStatus {
-  const outcome =
-    succeeded === false
-      ? ', but it reverted. Its gas is paid and its nonce is used.'
-      : '. Do not send it again.'
+  const outcome = {
+    true: '. Do not send it again.',
+    false: ', but it reverted. Its gas is paid and its nonce is used.',
+    null: '. The node lacks its receipt, so it may have reverted. Do not send it again.',
+  }[`${succeeded}`]
   const description = `Block ${blockNumber} includes it${outcome}`
   return { status: 'included', description, seconds: null, blockNumber, succeeded, ...queued }
 }

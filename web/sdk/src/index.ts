@@ -180,6 +180,7 @@ export { getProposal, type Proposal } from './bridge/proposal.js'
 export type { BridgeCapabilities, Debt, Notice } from './compat/bridge.js'
 export * from './generated/abis.js'
 export type { Page, SearchParameters } from './utils/logs.js'
+export type { Origin } from './utils/origin.js'
 export { retryRateLimited } from './utils/rateLimit.js'
 export type { Status, WaitParameters } from './utils/status.js'
 export {
@@ -187,7 +188,6 @@ export {
   getOrigin,
   getTransactionStatus,
   type ConfirmTransactionParameters,
-  type Origin,
   type Tracked,
   type TransactionStatus,
 } from './utils/transaction.js'

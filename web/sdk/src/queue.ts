@@ -26,14 +26,20 @@ export async function getL1Status(
 /** Returns the status of an entry that the node does not know yet. `l1Block` has queued it. */
 export async function waitingForFinality(
   client: Client,
+  l2Client: Client,
   l1Block?: bigint,
 ): Promise<Status<'waiting-for-finality'>> {
-  const [latest, final, own] = await Promise.all([
+  const [stall, latest, final, own] = await Promise.all([
+    readStall(l2Client),
     getBlock(client),
     getBlock(client, { blockTag: 'finalized' }),
     l1Block === undefined ? undefined : getBlock(client, { blockNumber: l1Block }),
   ])
   const status = 'waiting-for-finality'
+  if (stall) {
+    const description = `It waits for L1's finality, and then for a rollup block. ${stall}`
+    return { status, description, seconds: null }
+  }
   const seconds = Number((own ?? latest).timestamp - final.timestamp)
   if (seconds <= 0) {
     const description = "Its L1 block is final, and it waits until the rollup's node has read it."

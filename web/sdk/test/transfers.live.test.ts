@@ -79,6 +79,9 @@ async function send({ user, call, versions }: Transfer, version: Version): Promi
   return hash
 }
 
+/** The events that the run has produced. */
+const seen = new Set<string>()
+
 /** Reads the status as an application does, with the first hash and the last origin. */
 async function statusOf(transfer: Transfer): Promise<string> {
   const id = { l2Client, hash: present([...transfer.versions.keys()][0]), origin: transfer.origin }
@@ -86,6 +89,7 @@ async function statusOf(transfer: Transfer): Promise<string> {
     ? sdk.getDepositStatus(l1, id)
     : sdk.getForcedStatus(l1, id))
   transfer.origin = found.origin
+  if (found.hash !== id.hash && found.status === 'waiting-for-finality') seen.add('sped up')
   return found.status
 }
 
@@ -97,7 +101,7 @@ test('the status follows transactions that are replaced, delayed, reverted and r
   await anvil.setIntervalMining({ interval: 0 })
   await anvil.mine({ blocks: MAX_REORG })
   const first = await l1.getBlockNumber({ cacheTime: 0 })
-  const [sent, seen] = [[] as Transfer[], new Set<string>()]
+  const sent: Transfer[] = []
 
   /** Reads L1's blocks, and returns the statuses that they allow for each transfer. */
   async function allowed(): Promise<string[][]> {
@@ -140,13 +144,17 @@ test('the status follows transactions that are replaced, delayed, reverted and r
   let expected: string[][] = []
   for (let step = 0; step < STEPS; step++) {
     await act(sent.filter((_, index) => expected[index]?.[0] === 'waiting-for-l1'))
+    const before = expected
     expected = await allowed()
+    const isUndone = ([status]: string[], index: number) =>
+      status === 'waiting-for-finality' && expected[index]?.[0] === 'waiting-for-l1'
+    if (before.some(isUndone)) seen.add('reorged')
     for (const [index, status] of (await Promise.all(sent.map(statusOf))).entries()) {
       expect(expected[index], `seed ${SEED}, step ${step}, transfer ${index}`).toContain(status)
       seen.add(status)
     }
   }
-  expect([...seen]).toEqual(expect.arrayContaining(['waiting-for-l1', 'cancelled', 'reverted']))
+  expect([...seen]).toEqual(expect.arrayContaining(['sped up', 'reorged', 'cancelled', 'reverted']))
 
   await anvil.mine({ blocks: FINAL_AFTER + 1 })
   await anvil.setIntervalMining({ interval: 1 })

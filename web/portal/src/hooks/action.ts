@@ -1,11 +1,15 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useId } from 'preact/hooks'
+import { explain } from '../explain.ts'
 import { usePortal } from '../portal.ts'
+import { Handover } from '../problem.ts'
 import { refreshAll } from './poll.ts'
+import { peekShared, useShared } from './shared.ts'
 
 export type ActionState =
   | { phase: 'idle' }
   | { phase: 'working'; text: string }
   | { phase: 'done'; text: string }
+  | { phase: 'handed-over'; problem: Handover }
   | { phase: 'failed'; error: unknown }
 
 /** Tells the user which step an action is at. */
@@ -21,29 +25,35 @@ export type Action = {
 
 const IDLE: ActionState = { phase: 'idle' }
 
-/** Tracks something that the user started, such as a deposit. Another account does not see it. */
-export function useAction(): Action {
-  // State changes only at the next render, which a double click can precede.
-  const owner = useMemo(() => ({ isRunning: false }), [usePortal().account])
-  const [last, setLast] = useState<{ owner: object; state: ActionState }>()
-  const state = last?.owner === owner ? last.state : IDLE
+/**
+ * Tracks something that the user started, such as a deposit. Another account does not see it. With a
+ * `name`, it stays visible when the user leaves the view and returns.
+ */
+export function useAction(name?: string): Action {
+  const id = useId()
+  const key = `action:${name ?? id}:${usePortal().account}`
+  const [state, show] = useShared<ActionState>(key, IDLE)
+  // `state` changes only at the next render, which a double click can precede.
+  const isRunning = () => peekShared<ActionState>(key)?.phase === 'working'
   const run: Action['run'] = async (work) => {
-    if (owner.isRunning) return
-    owner.isRunning = true
-    setLast({ owner, state: { phase: 'working', text: 'Checking…' } })
-    const show = (state: ActionState) =>
-      setLast((it) => (it?.owner === owner ? { owner, state } : it))
+    if (isRunning()) return
+    const progress: Progress = (text) => show({ phase: 'working', text })
+    progress('Checking…')
     try {
-      const text = await work((text) => show({ phase: 'working', text }))
+      const text = await work(progress)
       show(text ? { phase: 'done', text } : IDLE)
     } catch (error) {
-      show({ phase: 'failed', error })
+      const problem = explain(error)
+      show(
+        problem instanceof Handover
+          ? { phase: 'handed-over', problem }
+          : { phase: 'failed', error },
+      )
     }
-    owner.isRunning = false
     refreshAll()
   }
   const reset = () => {
-    if (!owner.isRunning) setLast(undefined)
+    if (!isRunning()) show(IDLE)
   }
   return { state, busy: state.phase === 'working', run, reset }
 }

@@ -1,7 +1,8 @@
-import { useMemo, useState } from 'preact/hooks'
+import { useMemo } from 'preact/hooks'
 import { contractOf } from '../chains.ts'
 import { usePortal } from '../portal.ts'
 import { recall, remember } from '../storage.ts'
+import { useShared } from './shared.ts'
 
 const MAX_ITEMS = 50
 
@@ -16,7 +17,6 @@ export type Remembered<T> = {
 export function useRemembered<T>(name: string, isValid: (item: T) => boolean): Remembered<T> {
   const { chain } = usePortal()
   const key = `${chain.id}:${contractOf(chain, 'consensus')}:${name}`
-  const [changed, setChanged] = useState<{ key: string; items: T[] }>()
 
   function load(): T[] {
     try {
@@ -25,12 +25,11 @@ export function useRemembered<T>(name: string, isValid: (item: T) => boolean): R
       return []
     }
   }
-  const stored = useMemo(load, [key])
-  const items = changed?.key === key ? changed.items : stored
+  const [items, setItems] = useShared(key, useMemo(load, [key]))
 
   function store(next: T[]): void {
     remember(key, JSON.stringify(next))
-    setChanged({ key, items: next })
+    setItems(next)
   }
   function add(item: T): void {
     // Another tab may have changed the list, and the browser may have stored nothing.

@@ -9,7 +9,7 @@ import { type Polled, refreshAll } from './poll.ts'
 
 export type Search<T> = Polled<Found<T>> & { searchOlder(): void }
 
-const OLDER_INTERVAL_MS = 1_000
+const OLDER_INTERVAL_MS = 3_000
 
 function interval({ older }: Found<unknown>): number {
   return older?.continues ? OLDER_INTERVAL_MS : L1_INTERVAL_MS

@@ -57,13 +57,18 @@ export function Outcome({ state, takesFocus }: OutcomeProps): JSX.Element {
   useEffect(() => {
     const result = state.phase === 'failed' ? status.current?.nextElementSibling : status.current
     if (takesFocus && state.phase === 'done') status.current?.focus()
-    const hasEnded = state.phase === 'failed' || state.phase === 'done'
+    const hasEnded = state.phase !== 'idle' && state.phase !== 'working'
     return result && hasEnded ? keepInView(result) : undefined
   }, [state])
   return (
     <>
       <div role="status" class="live" tabIndex={takesFocus ? -1 : undefined} ref={status}>
         {state.phase === 'working' && <Notice tone="busy">{state.text}</Notice>}
+        {state.phase === 'handed-over' && (
+          <Notice tone="info" title={state.problem.title}>
+            {state.problem.message}
+          </Notice>
+        )}
         {state.phase === 'done' && <Notice tone="success">{state.text}</Notice>}
       </div>
       {state.phase === 'failed' && <Failure error={state.error} />}

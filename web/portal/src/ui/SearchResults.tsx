@@ -35,6 +35,7 @@ export function SearchResults<T>({ search, empty, children }: Props<T>): JSX.Ele
           {older.continues ? ', and continues.' : '. Older entries may be missing.'}
         </p>
       )}
+      {older?.error ? <Pending of={older} /> : null}
       {older && !older.continues && (
         <Button secondary onClick={search.searchOlder}>
           Search older blocks

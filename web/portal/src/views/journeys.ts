@@ -71,8 +71,10 @@ const queueJourney: (status: ForcedStatus) => Journey = journeyOf<ForcedStatus>(
 
 export function forcedJourney(status: ForcedStatus): Journey {
   const journey = queueJourney(status)
-  const hasFailed = status.status === 'included' && status.succeeded === false
-  return hasFailed ? { ...journey, current: 2, state: 'stuck', label: 'Failed' } : journey
+  if (status.status !== 'included' || status.succeeded) return journey
+  return status.succeeded === null
+    ? { ...journey, state: 'ready', label: 'Outcome unknown' }
+    : { ...journey, current: 2, state: 'stuck', label: 'Failed' }
 }
 
 const [MIN_INTERVAL_MS, MAX_INTERVAL_MS] = [1_500, 30_000]

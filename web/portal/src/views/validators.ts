@@ -1,5 +1,6 @@
 import type { AndeChain, L1Client, StakingInfo, Validator } from '@ande/sdk'
 import { getStakingInfo, getValidators } from '@ande/sdk'
+import type { Address } from 'viem'
 import type { Unit } from '../format.ts'
 
 const PAGE_SIZE = 256
@@ -9,8 +10,13 @@ export function stakeUnit({ token }: StakingInfo): Unit {
   return { symbol: token.symbol || 'tokens', decimals: token.decimals ?? 18 }
 }
 
-/** The validators that still have stake on L1, with the largest first. */
-export type Registry = { unit: Unit; validators: Validator[] }
+export type Registry = {
+  unit: Unit
+  /** The validators that still have stake on L1, with the largest first. */
+  validators: Validator[]
+  /** The owners of all validators, including those that have exited. */
+  owners: Address[]
+}
 
 export async function readRegistry(l1: L1Client, targetChain: AndeChain): Promise<Registry> {
   const unit = stakeUnit(await getStakingInfo(l1, { targetChain }))
@@ -21,7 +27,8 @@ export async function readRegistry(l1: L1Client, targetChain: AndeChain): Promis
     )
   }
   const validators = all.filter(({ status }) => status !== 'exited')
-  return { unit, validators: validators.sort((a, b) => Number(b.stake - a.stake)) }
+  validators.sort((a, b) => Number(b.stake - a.stake))
+  return { unit, validators, owners: all.map(({ owner }) => owner) }
 }
 
 /** Returns the fewest validators that together hold more than two thirds of the stake. */

@@ -3,10 +3,11 @@ import { createClient, toFunctionSelector, toHex } from 'viem'
 import type { Account, Chain, Client, Hash, Transport } from 'viem'
 import { addChain, getChainId, switchChain } from 'viem/actions'
 import { causes } from '../explain.ts'
+import { isContract } from '../account.ts'
 import { plain } from '../format.ts'
 import type { Progress } from '../hooks/action.ts'
 import { recallOrigin, rememberOrigin } from '../origins.ts'
-import { Problem } from '../problem.ts'
+import { Handover, Problem } from '../problem.ts'
 import { type Request, transportOf, walletRequest } from '../transports.ts'
 import type { Session } from './session.ts'
 
@@ -59,6 +60,16 @@ export async function selectChain(
   )
 }
 
+/** A contract wallet returns a hash of its own, and sends a transaction once its signers agree. */
+function handover(isApproval: boolean): Handover {
+  return new Handover(
+    'Continue in your wallet',
+    isApproval
+      ? 'Your contract wallet has received the approval of your tokens. Once it has executed that, repeat this step.'
+      : 'Your contract wallet has received the transaction, so do not send it again. Check there that it executes.',
+  )
+}
+
 /**
  * Returns a client that reads as `reader` does, and turns to the wallet only to sign. The SDK's
  * checks therefore finish before the wallet prompts for anything.
@@ -73,8 +84,10 @@ export function signerFor<C extends Chain>(
     if (!SIGNING_METHODS.includes(call.method)) return (reader.request as Request)(call)
     await selectChain(chain, session, progress)
     const [transaction] = call.params as [{ data?: string }]
+    const isApproval = transaction.data?.startsWith(APPROVE) ?? false
+    const sendsItself = await isContract(reader, session.account)
     progress(
-      transaction.data?.startsWith(APPROVE)
+      isApproval
         ? 'Approve the use of your tokens in your wallet. A second transaction follows.'
         : 'Confirm the transaction in your wallet.',
     )
@@ -82,6 +95,7 @@ export function signerFor<C extends Chain>(
     const params = [{ ...transaction, chainId: toHex(chain.id) }]
     const result = await walletRequest(session.wallet.provider)({ method: call.method, params })
     if (call.method !== 'eth_signTransaction') {
+      if (sendsItself) throw handover(isApproval)
       // If the wallet does not tell, the first status learns the origin from the endpoint.
       const hash = result as Hash
       rememberOrigin(hash, await getOrigin(walletClient(session), { hash }).catch(() => null))
@@ -106,10 +120,10 @@ export async function confirmed(client: Client, sent: Hash | Promise<Hash>): Pro
       return
     } catch (error) {
       const { kind, message } = explainError(error)
-      if (kind !== 'unreachable' && kind !== 'unknown') {
-        const title = `The transaction ${kind === 'reverted' ? 'failed' : 'was replaced'}`
-        throw new Problem(title, message)
-      }
+      if (kind === 'reverted') throw new Problem('The transaction failed', message)
+      if (kind === 'user-rejected') throw new Problem('The transaction was cancelled', message)
+      if (kind !== 'unreachable' && kind !== 'unknown')
+        throw new Problem('The result is unknown', message)
       await new Promise((resolve) => setTimeout(resolve, client.pollingInterval))
     }
   }

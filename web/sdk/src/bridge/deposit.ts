@@ -114,7 +114,7 @@ async function queuedStatus(
     returnedAs?: Hex
   }
   const found = await requestNode<Response | null>(l2Client, 'ande_getDeposit', `${number}`)
-  if (!found) return { ...(await waitingForFinality(client, l1Block)), number }
+  if (!found) return { ...(await waitingForFinality(client, l2Client, l1Block)), number }
   if (found.blockNumber === null) return { ...(await waitingForBlock(l2Client)), number }
   const arrived = {
     seconds: null,

@@ -11,7 +11,7 @@ import {
   type Hex,
 } from 'viem'
 import { AndeError } from '../errors.js'
-import type { Origin } from '../utils/transaction.js'
+import type { Origin } from '../utils/origin.js'
 import { invalid } from '../utils/validate.js'
 
 /** Ether for an account or data for a contract, numbered from 0 in each direction. */

@@ -11,7 +11,7 @@ import {
 import { getBlock, getLogs, readContract } from 'viem/actions'
 import { isRevert } from '../errors.js'
 import { consensusAbi, forksAbi, sequencerCoordinatorAbi } from '../generated/abis.js'
-import { searchLogs, type BlockRange, type Page, type SearchParameters } from '../utils/logs.js'
+import { allPages, searchLogs, type BlockRange } from '../utils/logs.js'
 import { Cache } from './cache.js'
 import type { ConsensusHeader, ValidatorSet } from './certificate.js'
 import { LightClientConfigError } from './errors.js'
@@ -55,9 +55,17 @@ export class L1Reader {
   readonly #closings = new Cache<bigint>(CACHED_EPOCHS)
   readonly #proposers = new Cache<Address>(CACHED_PROPOSERS)
   readonly #lockedIn = new Cache<LockedIn>(2)
+  readonly #coordinators = new Cache<Address[]>(1)
+  readonly #deploymentBlock: bigint
   #final: { view: L1View; readAt: number } | undefined
 
-  constructor(client: Client, consensus: Address, finality: L1Finality = 'finalized') {
+  constructor(
+    client: Client,
+    consensus: Address,
+    finality: L1Finality = 'finalized',
+    deploymentBlock = 0,
+  ) {
+    this.#deploymentBlock = BigInt(deploymentBlock)
     this.#client = client
     this.#consensus = { address: consensus, abi: consensusAbi }
     this.#finality = finality
@@ -145,22 +153,19 @@ export class L1Reader {
       })
     const hash = await read(view.coordinator)
     if (hash !== zeroHash) return hash
+    const hashes = await Promise.all((await this.#allCoordinators(view)).map(read))
+    return hashes.find((candidate) => candidate !== zeroHash) ?? zeroHash
+  }
+
+  #allCoordinators({ coordinator, blockNumber }: L1View): Promise<Address[]> {
     const event = getAbiItem({ abi: consensusAbi, name: 'CoordinatorSet' })
-    const changes = (range: BlockRange) =>
-      getLogs(this.#client, { address: this.#consensus.address, event, strict: true, ...range })
-    let range: (BlockRange & SearchParameters) | null = { fromBlock: 0n, toBlock: blockNumber }
-    while (range) {
-      const page: Page<{ args: { coordinator: Address } }> = await searchLogs(
-        this.#client,
-        range,
-        changes,
-      )
-      const hashes = await Promise.all(page.items.map(({ args }) => read(args.coordinator)))
-      const found = hashes.find((candidate) => candidate !== zeroHash)
-      if (found) return found
-      range = page.next
-    }
-    return zeroHash
+    const filter = { address: this.#consensus.address, event, strict: true } as const
+    const changes = async (range: BlockRange) =>
+      (await getLogs(this.#client, { ...filter, ...range })).map(({ args }) => args.coordinator)
+    const whole = { fromBlock: this.#deploymentBlock, toBlock: blockNumber }
+    return this.#coordinators.get(coordinator, () =>
+      allPages((next) => searchLogs(this.#client, { ...whole, ...next }, changes)),
+    )
   }
 
   /** The hard forks and the changes of parameters that the fork contract has locked in. */

@@ -68,7 +68,8 @@ export function light(untrusted: Transport, options: LightClientOptions): Transp
   // All clients of this transport share one chain, so that none of them sees the head go back.
   const upstream = untrusted({})
   const rpc: Rpc = (method, ...params) => upstream.request({ method, params })
-  const l1 = new L1Reader(options.l1, options.consensus, l1Finality)
+  const deployment = (network as { l1_deployment_block?: number } | undefined)?.l1_deployment_block
+  const l1 = new L1Reader(options.l1, options.consensus, l1Finality, deployment ?? 0)
   const schedule = new Schedule(l1, launch, options.heartbeatMs)
   const maxHeadAge: MaxHeadAge = async (view, ...times) => {
     if (maxHeadAgeMs !== undefined) return maxHeadAgeMs

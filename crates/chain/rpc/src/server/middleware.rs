@@ -212,7 +212,10 @@ where
                     }
                 }
                 calls.push_back(async {
-                    self.entry(entry, room).await.map(|answer| within(most, answer, room))
+                    let answer = self.entry(entry, room).await?;
+                    // Outside a batch such a response goes out by itself, so `kept` has not counted it.
+                    let fits = !answer.is_subscription() || room.grow(size(&answer));
+                    Some(if fits { within(most, answer, room) } else { Err(no_room(Id::Null)) })
                 });
             }
             match calls.next().await {

@@ -2,15 +2,15 @@ import { claimExitItem, endBridge, getExitItems } from '@ande/sdk'
 import type { ExitItem } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Address } from 'viem'
+import { type Address, getAddress, isAddress } from 'viem'
 import { amount } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
-import { Button, Checkbox, Form } from '../../ui/controls.tsx'
+import { Button, Checkbox, Form, HexField } from '../../ui/controls.tsx'
 import { Hex } from '../../ui/Hex.tsx'
-import { Card, Empty, Fact, Facts } from '../../ui/layout.tsx'
+import { Card, Empty } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
 import { Pending } from '../../ui/Pending.tsx'
 import { Submit } from '../../wallet/prompts.tsx'
@@ -57,66 +57,96 @@ export function EndBridge(): JSX.Element {
   )
 }
 
-function Items({ account, tokens }: { account: Address; tokens: Tokens }): JSX.Element {
+/** `holder` is the account on the rollup. The connected account pays the gas. */
+function Items({ holder, tokens }: { holder: Address; tokens: Tokens }): JSX.Element {
   const portal = usePortal()
   const { l1, l2: l2Client, chain: targetChain } = portal
-  const action = useAction()
+  const action = useAction('exit')
   const known = tokens.data?.map(({ l1Token }) => l1Token)
-  const read = () => getExitItems(l1, { l2Client, address: account, tokens: known })
-  const items = useL1Poll(async () => known && read(), [known?.join()], INTERVAL_MS)
-
-  const claim = () =>
+  const items = useL1Poll(
+    async () => known && getExitItems(l1, { l2Client, address: holder, tokens: known }),
+    [known?.join()],
+    INTERVAL_MS,
+  )
+  // Each item has its own button, because a recipient that rejects one must not block the others.
+  const claim = (item: ExitItem) =>
     action.run(async (progress) => {
-      const { l1: signer } = await portal.signers(progress)
-      for (const item of await read())
-        await confirmed(l1, claimExitItem(signer, { targetChain, item }))
-      return 'The exit has paid these items on L1.'
+      await confirmed(l1, claimExitItem((await portal.signers(progress)).l1, { targetChain, item }))
+      return 'Your transaction is confirmed.'
     })
+  // Until the recipient is proved, the contract would pay the balances to the holder's L1 address.
+  const lacksProof = items.data?.some(({ kind }) => kind === 'recipient')
+  const isBlocked = ({ kind }: ExitItem) => lacksProof && (kind === 'balance' || kind === 'weth')
 
   return (
     <>
       <Pending of={tokens.error ? tokens : items} l1 />
-      {items.data?.length === 0 && <Empty icon="bridge">The exit owes this account nothing.</Empty>}
-      {items.data?.length ? (
-        <>
-          <Facts>
-            {items.data.map(({ kind, token, to, amount: value }) => (
-              <Fact name={KINDS[kind]}>
-                {kind !== 'recipient' && <bdi>{amount(value, unitOf(tokens, token))} </bdi>}
-                {to !== account && (
-                  <>
-                    to <Hex value={to} />
-                  </>
+      {items.data?.length === 0 && (
+        <Empty icon="bridge">
+          The exit owes this account nothing in ETH and the listed tokens.
+        </Empty>
+      )}
+      <ul class="stack compact">
+        {items.data?.map((item) => (
+          <li key={item.call.data} class="card-head" aria-label={KINDS[item.kind]}>
+            <div>
+              {item.kind !== 'recipient' && (
+                <strong>
+                  <bdi>{amount(item.amount, unitOf(tokens, item.token))}</bdi>
+                </strong>
+              )}
+              <small class="meta">
+                <span>{KINDS[item.kind]}</span>
+                {item.to !== holder && (
+                  <span>
+                    To <Hex value={item.to} />
+                  </span>
                 )}
-              </Fact>
-            ))}
-          </Facts>
-          <Button busy={action.busy} onClick={claim}>
-            Claim on L1
-          </Button>
-          <small>Your wallet asks for one transaction for each item.</small>
-        </>
-      ) : null}
+              </small>
+            </div>
+            {isBlocked(item) ? (
+              <small>After the proof</small>
+            ) : (
+              <Button busy={action.busy} onClick={() => claim(item)}>
+                Claim
+              </Button>
+            )}
+          </li>
+        ))}
+      </ul>
       <Outcome state={action.state} takesFocus />
     </>
   )
 }
 
-/** Lists and claims what an ended bridge owes the connected account. */
+/** Lists and claims what an ended bridge owes the connected account, or another one. */
 export function Exit({ tokens }: { tokens: Tokens }): JSX.Element {
   const { account } = usePortal()
+  const [text, setText] = useState('')
   const [adding, setAdding] = useState(false)
   const added = (token: Address) => {
     tokens.add(token)
     setAdding(false)
   }
+  const other = text.trim()
+  const holder = other ? (isAddress(other) ? getAddress(other) : undefined) : account
   return (
     <Card title="Recover your funds">
-      {account ? (
-        <Items key={account} account={account} tokens={tokens} />
+      {holder ? (
+        <Items key={holder} holder={holder} tokens={tokens} />
       ) : (
-        <Empty icon="wallet">Connect a wallet to see what the exit owes it.</Empty>
+        <Empty icon="wallet">
+          {other
+            ? 'This is not a valid address.'
+            : 'Connect a wallet to see what the exit owes it.'}
+        </Empty>
       )}
+      <HexField
+        label="Another account on the rollup (optional)"
+        hint="Enter a contract wallet that has named an exit recipient. Your wallet only pays the gas."
+        value={text}
+        onChange={setText}
+      />
       <small>
         If a token is missing,{' '}
         <button type="button" class="link" onClick={() => setAdding(true)}>

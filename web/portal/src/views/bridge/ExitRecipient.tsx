@@ -2,7 +2,7 @@ import { type L2Client, getExitRecipient, setExitRecipient } from '@ande/sdk'
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Address } from 'viem'
-import { getCode } from 'viem/actions'
+import { isContract } from '../../account.ts'
 import { parseAddress } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
 import { usePoll } from '../../hooks/poll.ts'
@@ -17,12 +17,10 @@ import { confirmed } from '../../wallet/signer.ts'
 const INTERVAL_MS = 30_000
 
 async function readChoice(l2: L2Client, address: Address) {
-  const [code, recipient] = await Promise.all([
-    getCode(l2, { address }),
-    getExitRecipient(l2, { address }),
-  ])
-  // Code that starts with 0xef is an EIP-7702 delegation, and that account has a key.
-  return { recipient, isContract: Boolean(code && !code.startsWith('0xef')) }
+  return {
+    recipient: await getExitRecipient(l2, { address }),
+    isContract: await isContract(l2, address),
+  }
 }
 
 type Props = {

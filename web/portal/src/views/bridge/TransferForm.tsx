@@ -14,7 +14,7 @@ import {
   parseAmount,
 } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
-import { useDraft } from '../../hooks/draft.ts'
+import { useShared } from '../../hooks/shared.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
@@ -89,11 +89,11 @@ type Props = { bridge?: BridgeState; tokens: Tokens; onSent(transfer: Entry): vo
 export function TransferForm({ bridge, tokens, onSent }: Props): JSX.Element {
   const portal = usePortal()
   const { l1, l2, account } = portal
-  const action = useAction()
-  const [direction, setDirection] = useDraft<Direction>('direction', 'deposit')
-  const [selected, setSelected] = useDraft<Address | undefined>('asset', undefined)
-  const [text, setText] = useDraft('amount', '')
-  const [recipient, setRecipient] = useDraft('recipient', '')
+  const action = useAction('transfer')
+  const [direction, setDirection] = useShared<Direction>('direction', 'deposit')
+  const [selected, setSelected] = useShared<Address | undefined>('asset', undefined)
+  const [text, setText] = useShared('amount', '')
+  const [recipient, setRecipient] = useShared('recipient', '')
   const [showsRecipient, setShowsRecipient] = useState(recipient !== '')
   const [adding, setAdding] = useState(false)
   const [acceptProposal, setAcceptProposal] = useState<bigint>()

@@ -6,7 +6,7 @@ import { balanceOf } from '../../balance.ts'
 import { causes } from '../../explain.ts'
 import { ETHER, parseAddress, parseAmount } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
-import { useDraft } from '../../hooks/draft.ts'
+import { useShared } from '../../hooks/shared.ts'
 import { usePoll } from '../../hooks/poll.ts'
 import { usePortal } from '../../portal.ts'
 import { Problem } from '../../problem.ts'
@@ -46,9 +46,9 @@ export function Compose({ onSigned }: { onSigned(transaction: Decoded): void }):
   const portal = usePortal()
   const { l2, account, chain } = portal
   const action = useAction()
-  const [to, setTo] = useDraft('forced-to', '')
-  const [value, setValue] = useDraft('forced-value', '')
-  const [data, setData] = useDraft('forced-data', '')
+  const [to, setTo] = useShared('forced-to', '')
+  const [value, setValue] = useShared('forced-value', '')
+  const [data, setData] = useShared('forced-data', '')
   const balance = usePoll(
     async () => account && balanceOf(l2, account),
     [account],

@@ -2,7 +2,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { type Hash, isHash } from 'viem'
 import { useAction } from '../../hooks/action.ts'
-import { useDraft } from '../../hooks/draft.ts'
+import { useShared } from '../../hooks/shared.ts'
 import { useRemembered } from '../../hooks/remembered.ts'
 import { usePortal } from '../../portal.ts'
 import { Button, Choice, Form, HexField } from '../../ui/controls.tsx'
@@ -20,7 +20,7 @@ const SOURCES = { paste: 'Paste it', wallet: 'Sign it here' }
 function Paste({ onSigned }: { onSigned(transaction: Decoded): void }): JSX.Element {
   const { chain } = usePortal()
   const action = useAction()
-  const [text, setText] = useDraft('signed', '')
+  const [text, setText] = useShared('signed', '')
   const submit = () => action.run(async () => onSigned(await decodeSigned(text, chain.id)))
   return (
     <Form onSubmit={submit}>
@@ -41,7 +41,7 @@ export function Force(): JSX.Element {
   const queued = useRemembered<Hash>('forced', isHash)
   const hidden = useHidden('forced')
   const shown = queued.items.filter((hash) => !hidden.items.includes(hash))
-  const [source, setSource] = useDraft<keyof typeof SOURCES>('source', 'paste')
+  const [source, setSource] = useShared<keyof typeof SOURCES>('source', 'paste')
   const [reviewed, setReviewed] = useState<Decoded>()
   const Source = source === 'paste' ? Paste : Compose
   const onQueued = (hash: Hash) => {

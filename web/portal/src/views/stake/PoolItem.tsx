@@ -42,7 +42,7 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
   const portal = usePortal()
   const { l1, account } = portal
   const target = { targetChain: portal.chain, pool: address }
-  const action = useAction()
+  const action = useAction(`pool:${address}`)
   const [staking, setStaking] = useState(false)
   const polled = useL1Poll(() => getPool(l1, target), [])
   const { data: position } = useL1Poll(
@@ -80,9 +80,7 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
 
   const { status, bond, deposits, capacity, validator } = pool
   const [tone, stage] = pool.slash ? (['error', 'Slashed'] as const) : STAGES[status]
-  // An account that has redeemed its shares still gets its part of later rewards.
-  const isInvolved =
-    Boolean(position?.shares) || account === pool.operator || status === 'redeemable'
+  const isHolder = Boolean(position?.shares) || account === pool.operator
   const canEnd = status === 'staked' && pool.seconds === 0 && Boolean(position?.shares)
   return (
     <li class="stack" aria-label={`Pool ${shortHex(address)}`}>
@@ -114,8 +112,8 @@ export function PoolItem({ address, unit, onStaked }: Props): JSX.Element {
       </Facts>
       <p class="muted">{pool.description}</p>
       {polled.error ? <Pending of={polled} /> : null}
-      {validator && !pool.slash && isInvolved && (
-        <PoolRewards validatorId={validator.id} unit={unit} />
+      {validator && !pool.slash && (
+        <PoolRewards validatorId={validator.id} unit={unit} isHolder={isHolder} />
       )}
       <div class="card-head">
         <strong>

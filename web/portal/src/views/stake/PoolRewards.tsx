@@ -1,17 +1,15 @@
 import { type Reward, claimReward, getRewards } from '@ande/sdk'
 import type { JSX } from 'preact'
+import { useEffect } from 'preact/hooks'
 import { contractOf } from '../../chains.ts'
 import { type Unit, amount } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
-import { useL1Poll } from '../../hooks/l1.ts'
+import { useShared } from '../../hooks/shared.ts'
 import { type Portal, usePortal } from '../../portal.ts'
 import { Button } from '../../ui/controls.tsx'
 import { Notice, Outcome } from '../../ui/Notice.tsx'
-import { Pending } from '../../ui/Pending.tsx'
 import { confirmed } from '../../wallet/signer.ts'
 
-/** The search takes several requests for each epoch. */
-const INTERVAL_MS = 600_000
 /** Anyone can fund a program, so the search is limited. */
 const MAX_PAGES = 10
 
@@ -30,37 +28,41 @@ async function findRewards(
   return { rewards, isComplete: page.next === null }
 }
 
-/** Shows the rewards in the stake token that a pool has earned, and collects them into the pool. */
-export function PoolRewards({
-  validatorId,
-  unit,
-}: {
+type Props = {
   validatorId: number
   unit: Unit
-}): JSX.Element {
+  /** Starts the search without a click. It takes several requests for each epoch, so it runs once. */
+  isHolder: boolean
+}
+
+/** Shows the rewards in the stake token that a pool has earned, and collects them into the pool. */
+export function PoolRewards({ validatorId, unit, isHolder }: Props): JSX.Element {
   const portal = usePortal()
   const { l1, chain: targetChain } = portal
-  const action = useAction()
+  const [search, action] = [useAction(`rewards:${validatorId}`), useAction()]
+  const [found, setFound] = useShared<Found | undefined>(`rewards:${validatorId}`, undefined)
   const isNamed = Boolean(contractOf(targetChain, 'rewards'))
-  const found = useL1Poll(
-    async () => (isNamed ? findRewards(portal, validatorId) : undefined),
-    [],
-    INTERVAL_MS,
-  )
-  const total = found.data?.rewards.reduce((sum, reward) => sum + reward.amount, 0n)
+  const check = () => search.run(async () => setFound(await findRewards(portal, validatorId)))
+  useEffect(() => {
+    if (isNamed && isHolder && !found) check()
+  }, [isHolder])
 
   const collect = () =>
     action.run(async (progress) => {
       const { l1: signer } = await portal.signers(progress)
-      for (const reward of (await findRewards(portal, validatorId)).rewards) {
-        await confirmed(l1, claimReward(signer, { targetChain, reward }))
+      try {
+        for (const reward of found?.rewards ?? []) {
+          await confirmed(l1, claimReward(signer, { targetChain, reward }))
+        }
+      } finally {
+        check()
       }
       return 'The rewards are in the pool. You get your share when you redeem.'
     })
 
+  const total = found?.rewards.reduce((sum, reward) => sum + reward.amount, 0n)
   return (
     <>
-      {found.error ? <Pending of={found} /> : null}
       {total ? (
         <Notice
           tone="info"
@@ -68,17 +70,27 @@ export function PoolRewards({
         >
           Redeeming pays only collected rewards, and the others expire after 180 days. Anyone can
           collect them into the pool, for gas.
-          <Button secondary busy={action.busy} onClick={collect}>
+          <Button secondary busy={action.busy || search.busy} onClick={collect}>
             Collect rewards
           </Button>
         </Notice>
-      ) : null}
-      {(!isNamed || found.data?.isComplete === false) && (
+      ) : (
+        isNamed && (
+          <small>
+            {found && 'The pool had no uncollected rewards. '}
+            <button type="button" class="link" onClick={check}>
+              Check for rewards
+            </button>
+          </small>
+        )
+      )}
+      {(!isNamed || found?.isComplete === false) && (
         <small>
           The portal cannot see all rewards of this pool. Run <code>ande pool collect</code> before
           they expire.
         </small>
       )}
+      <Outcome state={search.state} />
       <Outcome state={action.state} takesFocus />
     </>
   )

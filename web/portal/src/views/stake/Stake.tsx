@@ -63,8 +63,8 @@ export function Stake(): JSX.Element {
   // A launched pool owns its validator, so the portal finds it however little of the logs it can read.
   const launched = useL1Poll(
     async () => {
-      const { validators } = await readRegistry(l1, targetChain)
-      return filterPools(l1, { targetChain, addresses: validators.map(({ owner }) => owner) })
+      const { owners } = await readRegistry(l1, targetChain)
+      return filterPools(l1, { targetChain, addresses: owners })
     },
     [],
     LAUNCHED_INTERVAL_MS,
