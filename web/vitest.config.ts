@@ -27,8 +27,8 @@ export default defineConfig({
           globalSetup: 'test-support/global-setup.ts',
           testTimeout: 300_000,
           hookTimeout: 300_000,
-          // Live tests mostly wait for blocks, so they need not be limited to the number of cores.
-          maxWorkers: 6,
+          // Live tests often wait for blocks, but more browsers and devnets would starve each other.
+          maxWorkers: 4,
           maxConcurrency: 12,
           sequence: { groupOrder: 1 },
           expect: { poll: { timeout: 120_000, interval: 500 } },

@@ -12,7 +12,7 @@ import { shortHex } from '../src/format.js'
 import { alert, button, connect, entry, newVisitor, sees, transfer } from './support/browser.js'
 
 const ONE = parseEther('1')
-const { dir, stop } = await startDevnet({ validators: 2, epochWindows: 2 })
+const { dir, stop } = await startDevnet({ validators: 2 })
 const devnet = attachDevnet(dir)
 const { chain: targetChain, anvil, l1, l2, manifest, onL1, impersonate } = devnet
 const second = present(manifest.validators[1])

@@ -36,7 +36,8 @@ describe.concurrent('the bridge', () => {
     expect(await l2Client.getBalance(user)).toBe(arrival.message.amount)
     // Other tests change the queue's fee between the estimate and the block.
     expect(Number(arrival.message.amount) / 1e18).toBeCloseTo(1, 3)
-    expect(await l1Client.getDepositStatus({ l2Client, number: arrival.number })).toEqual(arrival)
+    const byNumber = await l1Client.getDepositStatus({ l2Client, number: arrival.number })
+    expect(arrival).toEqual({ ...byNumber, hash: depositHash, origin: arrival.origin })
 
     const amount = ONE / 100n
     const hash = await l2Wallet.withdraw({ l1Client, amount, to })
