@@ -1,7 +1,7 @@
 // These tests pause, stall and end the chain, so they have their own devnet and run in order.
 import * as sdk from '@ande/sdk'
 import { decodeFunctionResult, encodeFunctionResult, erc20Abi, getAbiItem, parseEther } from 'viem'
-import { toFunctionSelector, toHex } from 'viem'
+import { pad, toFunctionSelector, toHex } from 'viem'
 import type { Address } from 'viem'
 import { afterAll, test } from 'vitest'
 import { present } from '../../sdk/test/support.js'
@@ -28,6 +28,8 @@ afterAll(async () => {
 /** Gives an open pool the second validator, whose node runs and so earns rewards. */
 async function adopt(pool: Address): Promise<void> {
   const seller = await impersonate(second.address)
+  // The node posts batches with the same account, and could take the nonce.
+  process.kill(second.pid, 'SIGSTOP')
   await onL1(
     seller.writeContract({
       ...consensus,
@@ -35,6 +37,7 @@ async function adopt(pool: Address): Promise<void> {
       args: [second.id, pool],
     }),
   )
+  process.kill(second.pid, 'SIGCONT')
   const buyer = await impersonate(pool)
   await onL1(
     buyer.writeContract({ ...consensus, functionName: 'acceptValidator', args: [second.id] }),
@@ -126,7 +129,11 @@ test('a pool shows its uncollected rewards, and what a slash has left', async (c
 })
 
 test('a proposal and a pause of batches show before the user acts', async (context) => {
-  const { open, inspect } = await newVisitor(context, { privateKey: holder.privateKey }, devnet)
+  const { site, open, inspect } = await newVisitor(
+    context,
+    { privateKey: holder.privateKey },
+    devnet,
+  )
   const [asOwner, asGuardian] = [
     await impersonate(present(owner)),
     await impersonate(present(guardian)),
@@ -153,7 +160,13 @@ test('a proposal and a pause of batches show before the user acts', async (conte
   await sees(page, /A batch after .*, then 20 seconds/)
   await sees(entry(page, 'Withdrawal of 0.5 ETH'), 'at least 3 days left')
   await inspect(page, 'paused-bridge')
+  // The devnet's consensus contract is not a proxy, so only the page sees it under the admin.
+  site.editL1 = (response, request) =>
+    request.includes('eth_getStorageAt')
+      ? JSON.stringify({ ...JSON.parse(response), result: pad(address) })
+      : response
   await page.getByRole('link', { name: 'Stake' }).click()
+  await sees(page, 'Stake in a pool')
   await sees(page, 'The owner has proposed a change')
   await onL1(
     asOwner.writeContract({ address, abi: sdk.adminAbi, functionName: 'withdraw', args: [1n] }),
@@ -169,7 +182,7 @@ test('a stall shows on every view, and no estimate contradicts it', async (conte
   await connect(page)
   await sees(page, /^No new block for/)
   await sees(page.getByRole('region', { name: 'Registered validators' }), 'Offline')
-  expect(await page.getByText(/tolerates|Block time/).count()).toBe(0)
+  await expect.poll(() => page.getByText(/tolerates|Block time/).count()).toBe(0)
   await inspect(page, 'stalled-network')
 
   await page.getByRole('link', { name: 'Bridge' }).click()

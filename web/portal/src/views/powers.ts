@@ -14,7 +14,7 @@ export type Powers = {
 }
 
 const ATTESTED_VALIDATORS =
-  'Alone they can steal nothing. With a third of the stake they can stop new withdrawals.'
+  'Alone they can steal nothing from the bridge. With a third of the stake they can stop new withdrawals.'
 
 /** Says what the guardian can do against a theft, and whether the owner controls it. */
 function defenceOf({ guardian, owner, ownerDelay, delay }: BridgeTrust): string {
@@ -47,7 +47,7 @@ export function powersOf(trust: BridgeTrust, quorum: string): Powers {
     return {
       summary:
         `Your funds can be stolen by ${approvers} together with ${quorum}. ${defence} ` +
-        'The owner can also take them together with either group, 14 days after a proposal that ' +
+        'The owner can also take the funds together with either group, 14 days after a proposal that ' +
         'the other group does not oppose. All three parties together need 2 days, or one ' +
         'withdrawal delay if that is shorter.',
       freezes,
