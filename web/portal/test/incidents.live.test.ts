@@ -190,6 +190,8 @@ test('a stall shows on every view, and no estimate contradicts it', async (conte
     await sees(entry(page, name), 'the wait is unknown')
     expect(await entry(page, name).innerText()).not.toContain(' left')
   }
+  await transfer(page, 'Deposit', '1')
+  expect(await alert(page, 'This could lose your funds')).toContain('may have stalled')
   await inspect(page, 'stalled-bridge')
 })
 

@@ -5,7 +5,8 @@ import { Icon } from './Icon.tsx'
 /** A sequence of steps. Those before `current` are complete. */
 export type Journey = {
   steps: string[]
-  current: number
+  /** Is `null` if it is unknown, and the steps are then not shown. */
+  current: number | null
   /** Says what the current step waits for and how long, or how the journey ended. */
   detail: string
   /** Names the state in a word or two. */
@@ -20,6 +21,7 @@ export type Journey = {
 
 export function Timeline({ journey }: { journey: Journey }): JSX.Element {
   const { steps, current, state, detail } = journey
+  if (current === null) return <p class="muted">{detail}</p>
   return (
     <>
       <ol class={`timeline ${state}`}>

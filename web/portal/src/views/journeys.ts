@@ -2,7 +2,8 @@
 import type { DepositStatus, ForcedStatus, Status, WithdrawalStatus } from '@ande/sdk'
 import type { Journey } from '../ui/Timeline.tsx'
 
-type Position = [step: number, state: Journey['state'], label: string]
+/** The step is `null` if the status does not say how far the transfer has come. */
+type Position = [step: number | null, state: Journey['state'], label: string]
 type Positions<S extends Status<string>> = Record<S['status'], Position>
 
 function journeyOf<S extends Status<string>>(steps: string[], positions: Positions<S>) {
@@ -32,25 +33,25 @@ const QUEUE = {
 const BEFORE_DELAY = ['waiting-for-batch', 'waiting-for-record']
 
 export const depositJourney: (status: DepositStatus) => Journey = journeyOf<DepositStatus>(
-  ['Sent on L1', 'Final on L1', 'Arrived'],
+  ['Sent on L1', 'Final on L1', 'Arrival'],
   {
     ...QUEUE,
     rejected: [2, 'stuck', 'Rejected'],
     returned: [2, 'stuck', 'Sent back'],
-    'bridge-ended': [2, 'stuck', 'Bridge ended'],
+    'bridge-ended': [null, 'stuck', 'Bridge ended'],
     delivered: [3, 'complete', 'Complete'],
   },
 )
 
 export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyOf<WithdrawalStatus>(
-  ['Sent', 'Posted', 'Attested', 'Delay', 'Claim'],
+  ['Sent', 'Batch', 'Attesters', 'Delay', 'Claim'],
   {
     ...FAILURES,
     'waiting-for-block': [0, 'waiting', 'Pending'],
     'waiting-for-batch': [1, 'waiting', 'In progress'],
     'waiting-for-record': [2, 'waiting', 'In progress'],
-    'bridge-ended': [2, 'stuck', 'Bridge ended'],
-    'bridge-moved': [2, 'stuck', 'Bridge moved'],
+    'bridge-ended': [null, 'stuck', 'Bridge ended'],
+    'bridge-moved': [null, 'stuck', 'Bridge moved'],
     'waiting-for-delay': [3, 'waiting', 'In progress'],
     'waiting-for-unpause': [4, 'waiting', 'Paused'],
     'ready-to-claim': [4, 'ready', 'Ready to claim'],
@@ -61,7 +62,7 @@ export const withdrawalJourney: (status: WithdrawalStatus) => Journey = journeyO
 )
 
 const queueJourney: (status: ForcedStatus) => Journey = journeyOf<ForcedStatus>(
-  ['Queued on L1', 'Final on L1', 'Executed'],
+  ['Queued on L1', 'Final on L1', 'Execution'],
   {
     ...QUEUE,
     skipped: [2, 'stuck', 'Skipped'],

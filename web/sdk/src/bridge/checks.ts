@@ -4,7 +4,7 @@ import { getChainId, getCode } from 'viem/actions'
 import { gateAddress, type L2Client } from '../chain.js'
 import { AndeError, describeStrike, isRevert, NOT_LAUNCHED } from '../errors.js'
 import { bridgeAbi, gateAbi } from '../generated/abis.js'
-import { findNodeStatus } from '../node.js'
+import { findNodeStatus, stalledSeconds } from '../node.js'
 import { contractAt, ethCall } from '../utils/contract.js'
 import { formatDate } from '../utils/text.js'
 import type { BridgeState } from './state.js'
@@ -131,6 +131,11 @@ export async function checkRoute(
   }
   if (force || !status) return
   if (!status.l1) throw unsafe('The rollup does not settle on L1, so the funds would never arrive.')
+  if (stalledSeconds(status) !== null) {
+    throw unsafe(
+      'The rollup node gets no new blocks, so the chain may have stalled. Try again later.',
+    )
+  }
   if (!status.ready && !status.draining) {
     throw unsafe('The rollup node is not ready and may have outdated state. Use another node.')
   }

@@ -86,7 +86,7 @@ function Items({ holder, tokens }: { holder: Address; tokens: Tokens }): JSX.Ele
           The exit owes this account nothing in ETH and the listed tokens.
         </Empty>
       )}
-      <ul class="stack compact">
+      <ul class="stack">
         {items.data?.map((item) => (
           <li key={item.call.data} class="card-head" aria-label={KINDS[item.kind]}>
             <div>
