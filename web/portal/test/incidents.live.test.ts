@@ -128,6 +128,15 @@ test('a pool shows its uncollected rewards, and what a slash has left', async (c
   await inspect(page, 'slashed')
 })
 
+test('an attester that does not sign shows as a delay of withdrawals', async (context) => {
+  const { open } = await newVisitor(context, {}, devnet)
+  const { pid } = present(manifest.attesters[0])
+  process.kill(pid, 'SIGSTOP')
+  context.onTestFinished(() => void process.kill(pid, 'SIGCONT'))
+  await devnet.onL2(sdk.withdraw(holder.l2Wallet, { l1Client: l1, amount: 1n }))
+  await sees(await open('bridge'), 'Withdrawals are delayed')
+})
+
 test('a proposal and a pause of batches show before the user acts', async (context) => {
   const { site, open, inspect } = await newVisitor(
     context,

@@ -13,16 +13,20 @@ test.concurrent(
   'a deposit that is sped up, cancelled or reverted shows as such',
   async (context) => {
     const { expect } = context
-    const { wallet, open, inspect } = await newVisitor(context)
+    const { wallet, site, open, inspect } = await newVisitor(context)
     let page = await open('bridge')
     await connect(page)
+
+    const other = await open('bridge')
+    await sees(other, 'Your deposits and withdrawals will appear here')
 
     // The wallet speeds the deposit up while the page is closed.
     wallet.holdsNext = true
     await transfer(page, 'Deposit', '1')
     await sees(entry(page, 'Deposit of 1 ETH'), 'Pending')
     expect(await entry(page, 'Deposit of 1 ETH').innerText()).not.toContain(' left')
-    await page.close()
+    await sees(entry(other, 'Deposit of 1 ETH'), 'Pending')
+    await Promise.all([page.close(), other.close()])
     await wallet.release('speed up')
     page = await open('bridge')
     await seesDeposit(page, 1)
@@ -31,6 +35,9 @@ test.concurrent(
     wallet.holdsNext = true
     await transfer(page, 'Deposit', '2')
     await sees(entry(page, 'Deposit of 2 ETH'), 'Pending')
+    site.l1IsUp = false
+    await sees(entry(page, 'Deposit of 2 ETH'), 'The status cannot be read')
+    site.l1IsUp = true
     await page.getByRole('link', { name: 'Trust' }).click()
     await sees(page, 'In short')
     await page.goBack()
@@ -77,6 +84,9 @@ test.concurrent('a forced transaction and an approval can be replaced', async (c
   await button(page, 'Queue on L1').click()
   const forced = entry(page, 'Forced transaction')
   await sees(forced, 'Pending')
+  await button(page, 'Review').click()
+  await sees(page, 'You have already sent this transaction to the queue')
+  await page.keyboard.press('Escape')
   await wallet.release('speed up')
   for (const text of [/^Failed$/, 'but it reverted']) await sees(forced, text)
   await inspect(page, 'force-failed')

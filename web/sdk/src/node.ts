@@ -43,6 +43,8 @@ export type NodeStatus = {
     { id: number; signer: Address; connected?: boolean; objections?: number | null }[] | null
   /** The last ten blocks, newest first, with the signers of this node's certificates. */
   blocks: { height: number; timestamp_ms: number; signers: Address[] }[]
+  /** Why withdrawals are late, such as attesters that do not sign. Is `null` without a bridge. */
+  bridge: { state: string; delays: { what: string }[] } | null
   /** The hard forks and changes of parameters that are scheduled. Times are Unix seconds. */
   forks: { upgrades: { fork: string; time: number; changes: string[] }[] }
   /** Is `null` on a chain that does not settle on L1. */

@@ -45,6 +45,10 @@ export async function waitingForFinality(
     const description = "Its L1 block is final, and it waits until the rollup's node has read it."
     return { status, description, seconds: null }
   }
+  if (final.number === 0n) {
+    const description = 'It waits until its L1 block is final. L1 has finalized no block yet.'
+    return { status, description, seconds: null }
+  }
   const age = Number(latest.timestamp - final.timestamp)
   if (age > FINALITY_STOPPED_AFTER) {
     const description =

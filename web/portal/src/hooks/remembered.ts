@@ -1,8 +1,8 @@
-import { useMemo } from 'preact/hooks'
+import { useEffect, useMemo } from 'preact/hooks'
 import { contractOf } from '../chains.ts'
 import { usePortal } from '../portal.ts'
 import { recall, remember } from '../storage.ts'
-import { useShared } from './shared.ts'
+import { peekShared, useShared } from './shared.ts'
 
 const MAX_ITEMS = 50
 
@@ -26,6 +26,17 @@ export function useRemembered<T>(name: string, isValid: (item: T) => boolean): R
     }
   }
   const [items, setItems] = useShared(key, useMemo(load, [key]))
+
+  useEffect(() => {
+    // A transfer that another tab has sent must show here too, or the user may send it again.
+    const follow = () => {
+      const known = JSON.stringify(peekShared(key) ?? items)
+      if (recall(key) !== undefined && JSON.stringify(load()) !== known) setItems(load())
+    }
+    follow()
+    addEventListener('storage', follow)
+    return () => removeEventListener('storage', follow)
+  }, [key])
 
   function store(next: T[]): void {
     remember(key, JSON.stringify(next))

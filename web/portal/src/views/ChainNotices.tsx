@@ -25,6 +25,11 @@ function NodeNotices({ node }: { node: NodeStatus }): JSX.Element {
           The figures on this page may be out of date, so wait before you send funds. {reason}
         </Notice>
       )}
+      {node.bridge?.state === 'open' && node.bridge.delays[0] && (
+        <Notice tone="warning" title="Withdrawals are delayed">
+          The node reports: {plain(node.bridge.delays[0].what, MAX_TEXT)}.
+        </Notice>
+      )}
       {node.forks.upgrades.map(({ fork, time, changes }) => (
         <Notice tone="info" title="A change of the chain's rules is scheduled">
           <bdi>{plain(changes.join(', ') || fork, MAX_TEXT)}</bdi> applies from {date(time)} at the

@@ -47,7 +47,9 @@ function useCapacity(bridge?: BridgeState, token?: Address): bigint | null | und
 
 function describeWait({ delay, struckAt, batchesPausedUntil, cap }: BridgeState): string {
   if (struckAt !== null || cap === null) return 'Unknown; see the notice above'
-  const batch = batchesPausedUntil ? `A batch after ${date(batchesPausedUntil)}` : 'A batch'
+  const batch = batchesPausedUntil
+    ? `A batch after ${date(batchesPausedUntil)}`
+    : 'A batch that is final on L1'
   return `${batch}, then ${duration(delay)}`
 }
 

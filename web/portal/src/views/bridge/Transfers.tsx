@@ -6,7 +6,7 @@ import type { Address, Hash } from 'viem'
 import { type Unit, amount, date } from '../../format.ts'
 import { useAction } from '../../hooks/action.ts'
 import { useL1Poll } from '../../hooks/l1.ts'
-import { withOrigin } from '../../origins.ts'
+import { recallOrigin, withOrigin } from '../../origins.ts'
 import { type Portal, usePortal } from '../../portal.ts'
 import { Button } from '../../ui/controls.tsx'
 import { Hex } from '../../ui/Hex.tsx'
@@ -14,11 +14,10 @@ import { ShowHidden, useHidden } from '../../ui/Hidden.tsx'
 import { Icon } from '../../ui/Icon.tsx'
 import { Empty } from '../../ui/layout.tsx'
 import { Outcome } from '../../ui/Notice.tsx'
-import { Pending } from '../../ui/Pending.tsx'
 import { SearchResults } from '../../ui/SearchResults.tsx'
 import { type Journey, JourneyBadge, Timeline } from '../../ui/Timeline.tsx'
 import { confirmed } from '../../wallet/signer.ts'
-import { depositJourney, journeyInterval, withdrawalJourney } from '../journeys.ts'
+import { currentJourney, depositJourney, journeyInterval, withdrawalJourney } from '../journeys.ts'
 import { type Entry, useHistory } from './history.ts'
 import { type Tokens, unitOf } from './tokens.ts'
 
@@ -64,7 +63,7 @@ function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element 
     [],
     ({ journey }) => journeyInterval(journey),
   )
-  const [status, journey] = [progress.data, progress.data?.journey]
+  const [status, journey] = [progress.data, currentJourney(progress.data?.journey, progress.error)]
   const mined = status && 'number' in status ? status.hash : undefined
   useEffect(() => mined && onMined(mined), [mined])
   const isDeposit = entry.direction === 'deposit'
@@ -84,7 +83,7 @@ function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element 
 
   const remedy = status && REMEDIES[status.status]
   // The wallet may have dropped a transaction that no log shows.
-  const canHide = entry.number === undefined && journey?.current === 0
+  const canHide = entry.number === undefined && !journey?.current
   return (
     <li class="stack" aria-label={title}>
       <div class="card-head">
@@ -95,7 +94,6 @@ function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element 
         <JourneyBadge journey={journey} />
       </div>
       {journey && <Timeline journey={journey} />}
-      {progress.error ? <Pending of={progress} /> : null}
       {status && 'debt' in status && (
         <p class="muted">The bridge still owes the recipient {amount(status.debt.owed, unit)}.</p>
       )}
@@ -130,6 +128,12 @@ function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element 
   )
 }
 
+/** Returns the hash of a transaction's faster version if the browser knows one, or else its own. */
+function fasterVersion(hash: Hash): Hash {
+  const mined = recallOrigin(hash)?.mined
+  return mined?.kind === 'same' ? mined.hash : hash
+}
+
 /** Keeps an entry's key when its log replaces the browser's memory of it. */
 function keyOf(entry: Entry, entries: Entry[]): string {
   return `${entry.hash}:${entries.filter(({ hash }) => hash === entry.hash).indexOf(entry)}`
@@ -144,7 +148,11 @@ export function Transfers({ account, tokens, sent }: Props): JSX.Element {
   // Under the hash of its replacement, a transfer that was sped up merges with its log.
   const shown = sent
     .filter(({ hash }) => !hidden.items.includes(hash))
-    .map((entry) => ({ ...entry, hash: mined[entry.hash] ?? entry.hash, sentAs: entry.hash }))
+    .map((entry) => ({
+      ...entry,
+      hash: mined[entry.hash] ?? fasterVersion(entry.hash),
+      sentAs: entry.hash,
+    }))
   const history = useHistory(account, addresses, shown)
   const empty = <Empty icon="bridge">Your deposits and withdrawals will appear here.</Empty>
   return (

@@ -77,7 +77,12 @@ export function useHistory(address: Address, tokens: Address[], sent: Entry[]): 
     (range) => getWithdrawals(l1, { ...range, address, tokens, l2Client: l2 }).then(asWithdrawals),
     inputs,
   )
-  const logged = [deposits, withdrawals].flatMap(({ data }) => data?.items ?? [])
+  const logged = [deposits, withdrawals]
+    .flatMap(({ data }) => data?.items ?? [])
+    .map((entry) => ({
+      ...entry,
+      time: entry.time ?? sent.find(({ hash }) => hash === entry.hash)?.time,
+    }))
   const unlogged = sent.filter(({ hash }) => !logged.some((entry) => entry.hash === hash))
   const items = [...unlogged, ...logged].sort((a, b) => (b.time ?? 0) - (a.time ?? 0))
   const [older] = [deposits, withdrawals]

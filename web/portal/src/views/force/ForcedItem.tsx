@@ -8,9 +8,8 @@ import { usePortal } from '../../portal.ts'
 import { Hex } from '../../ui/Hex.tsx'
 import { Icon } from '../../ui/Icon.tsx'
 import { Fact, Facts } from '../../ui/layout.tsx'
-import { Pending } from '../../ui/Pending.tsx'
 import { JourneyBadge, Timeline } from '../../ui/Timeline.tsx'
-import { forcedJourney, journeyInterval } from '../journeys.ts'
+import { currentJourney, forcedJourney, journeyInterval } from '../journeys.ts'
 import { recallSummary } from './summaries.ts'
 
 /** Follows the rollup transaction that the L1 transaction `hash` has queued. */
@@ -21,7 +20,7 @@ export function ForcedItem({ hash, onHide }: { hash: Hash; onHide(): void }): JS
     [],
     (data) => journeyInterval(forcedJourney(data)),
   )
-  const journey = status.data && forcedJourney(status.data)
+  const journey = currentJourney(status.data && forcedJourney(status.data), status.error)
   const summary = recallSummary(hash)
   return (
     <li class="stack" aria-label="Forced transaction">
@@ -40,7 +39,6 @@ export function ForcedItem({ hash, onHide }: { hash: Hash; onHide(): void }): JS
         </Facts>
       )}
       {journey && <Timeline journey={journey} />}
-      {status.error ? <Pending of={status} /> : null}
       <small class="meta">
         {summary && <span>{date(summary.time)}</span>}
         <span>

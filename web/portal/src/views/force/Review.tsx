@@ -15,7 +15,7 @@ import { Fact, Facts } from '../../ui/layout.tsx'
 import { Notice, Outcome } from '../../ui/Notice.tsx'
 import { Submit } from '../../wallet/prompts.tsx'
 import { type Decoded, skipReason } from './decode.ts'
-import { rememberSummary } from './summaries.ts'
+import { rememberSummary, wasQueued } from './summaries.ts'
 
 const CHECK_INTERVAL_MS = 5_000
 
@@ -82,6 +82,11 @@ function Details({ transaction, onQueued }: Props): JSX.Element {
         Your wallet pays the queue fee on L1, a quarter more in case the fee rises, and gas. Nothing
         is refunded.
       </small>
+      {wasQueued(transaction) && (
+        <Notice tone="warning" title="You have already sent this transaction to the queue">
+          Check its entry in the list first. Queuing it again costs the fee again.
+        </Notice>
+      )}
       {transaction.delegates && (
         <Notice tone="warning" title="This transaction delegates an account">
           It gives a contract full control of an account (EIP-7702).

@@ -7,9 +7,16 @@ import type { Decoded } from './decode.ts'
 export type Summary = { to?: Address; value: string; nonce: number; time: number }
 
 /** `hash` is that of the L1 transaction. */
-export function rememberSummary(hash: Hash, { to, value, nonce }: Decoded): void {
+export function rememberSummary(hash: Hash, transaction: Decoded): void {
+  const { to, value, nonce } = transaction
   const summary: Summary = { to, value: `${value}`, nonce, time: Math.floor(Date.now() / 1000) }
   remember(`forced:${hash}`, JSON.stringify(summary))
+  remember(`queued:${transaction.hash}`, hash)
+}
+
+/** Returns whether this browser has sent a rollup transaction to the queue. */
+export function wasQueued({ hash }: Decoded): boolean {
+  return recall(`queued:${hash}`) !== undefined
 }
 
 export function recallSummary(hash: Hash): Summary | undefined {

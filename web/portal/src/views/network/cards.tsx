@@ -26,11 +26,11 @@ function Figures({ of, ...table }: FiguresProps): JSX.Element {
 }
 
 function describeTolerance(set: ValidatorSet, node: NodeStatus): string {
-  if (stalledSeconds(node) !== null) return 'The node gets no blocks from these validators.'
   const [offline, tolerance] = [offlineIds(node).length, remainingTolerance(set, node)]
   const lead = offline ? `The node does not reach ${plural(offline, 'validator')}. ` : ''
   const noun = offline ? 'further validator' : 'validator'
   if (tolerance < 0) return `${lead}The others are no quorum.`
+  if (stalledSeconds(node) !== null) return `${lead}The node gets no blocks.`
   if (tolerance === 0) return `${lead}The failure of one ${noun} can stall the chain.`
   return `${lead}The chain tolerates the failure of ${plural(tolerance, noun)}.`
 }
