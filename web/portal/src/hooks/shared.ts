@@ -1,4 +1,4 @@
-import { useLayoutEffect, useReducer } from 'preact/hooks'
+import { useLayoutEffect, useState } from 'preact/hooks'
 
 const values = new Map<unknown, unknown>()
 const listeners = new Set<(key: unknown) => void>()
@@ -13,9 +13,9 @@ export function peekShared<T>(key: unknown): T | undefined {
  * looks at another view, and an action that is still running can change it meanwhile.
  */
 export function useShared<T>(key: unknown, initial: T): [T, (value: T) => void] {
-  const [, render] = useReducer((count: number, _: void) => count + 1, 0)
+  const [, render] = useState({})
   useLayoutEffect(() => {
-    const listener = (changed: unknown) => changed === key && render()
+    const listener = (changed: unknown) => changed === key && render({})
     listeners.add(listener)
     return () => listeners.delete(listener)
   }, [key])
