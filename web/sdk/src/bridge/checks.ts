@@ -1,4 +1,4 @@
-// The checks that keep a transfer from losing funds. They equal those of `ande bridge`.
+// The checks that keep a transfer from losing funds. `ande bridge` has all but that for a stall.
 import { formatEther, isAddressEqual, type Address, type Client } from 'viem'
 import { getChainId, getCode } from 'viem/actions'
 import { gateAddress, type L2Client } from '../chain.js'
