@@ -37,7 +37,8 @@ describe.concurrent('the bridge', () => {
     // Other tests change the queue's fee between the estimate and the block.
     expect(Number(arrival.message.amount) / 1e18).toBeCloseTo(1, 3)
     const byNumber = await l1Client.getDepositStatus({ l2Client, number: arrival.number })
-    expect(arrival).toEqual({ ...byNumber, hash: depositHash, origin: arrival.origin })
+    const origin = { from: user.address.toLowerCase(), nonce: 0, call: expect.any(String) }
+    expect(arrival).toEqual({ ...byNumber, hash: depositHash, origin })
 
     const amount = ONE / 100n
     const hash = await l2Wallet.withdraw({ l1Client, amount, to })

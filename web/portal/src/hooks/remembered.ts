@@ -30,8 +30,9 @@ export function useRemembered<T>(name: string, isValid: (item: T) => boolean): R
   useEffect(() => {
     // A transfer that another tab has sent must show here too, or the user may send it again.
     const follow = () => {
-      const known = JSON.stringify(peekShared(key) ?? items)
-      if (recall(key) !== undefined && JSON.stringify(load()) !== known) setItems(load())
+      if (recall(key) === undefined) return
+      const stored = load()
+      if (JSON.stringify(stored) !== JSON.stringify(peekShared(key) ?? items)) setItems(stored)
     }
     follow()
     addEventListener('storage', follow)

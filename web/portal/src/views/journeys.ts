@@ -1,6 +1,7 @@
 // Maps the SDK's statuses to the steps that a timeline shows.
 import type { DepositStatus, ForcedStatus, Status, WithdrawalStatus } from '@ande/sdk'
 import { explain } from '../explain.ts'
+import { L1_INTERVAL_MS } from '../hooks/l1.ts'
 import type { Journey } from '../ui/Timeline.tsx'
 
 /** The step is `null` if the status does not say how far the transfer has come. */
@@ -95,8 +96,6 @@ export function currentJourney(last: Journey | undefined, error: unknown): Journ
 }
 
 const [MIN_INTERVAL_MS, MAX_INTERVAL_MS] = [1_500, 30_000]
-/** Somebody may have sent the user's next step, so it is read about once per L1 block. */
-const READY_INTERVAL_MS = 12_000
 /** The interval for a wait of unknown length. */
 const UNKNOWN_INTERVAL_MS = 4_000
 /** Only a reorg changes a journey that has ended. */
@@ -105,7 +104,9 @@ const ENDED_INTERVAL_MS = 300_000
 /** Returns the time until a journey is read again: a twentieth of its wait, within limits. */
 export function journeyInterval({ state, seconds }: Journey): number {
   if (state === 'complete') return ENDED_INTERVAL_MS
-  if (state !== 'waiting') return state === 'ready' ? READY_INTERVAL_MS : MAX_INTERVAL_MS
+  // Any L1 block can contain the user's next step, such as a claim.
+  if (state === 'ready') return L1_INTERVAL_MS
+  if (state === 'stuck') return MAX_INTERVAL_MS
   if (seconds === null) return UNKNOWN_INTERVAL_MS
   return Math.min(Math.max(seconds * 50, MIN_INTERVAL_MS), MAX_INTERVAL_MS)
 }

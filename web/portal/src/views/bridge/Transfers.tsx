@@ -49,12 +49,12 @@ const REMEDIES: Partial<Record<Status['status'], string>> = {
 type ItemProps = {
   entry: Entry
   unit: Unit
-  /** Reports the transaction that carries the transfer, which changes if the wallet speeds it up. */
-  onMined(hash: Hash): void
+  /** Is called once the browser remembers a faster version of the entry's transaction. */
+  onSpedUp(): void
   onHide(): void
 }
 
-function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element {
+function TransferItem({ entry, unit, onSpedUp, onHide }: ItemProps): JSX.Element {
   const portal = usePortal()
   const { l1, l2, account } = portal
   const action = useAction()
@@ -64,8 +64,8 @@ function TransferItem({ entry, unit, onMined, onHide }: ItemProps): JSX.Element 
     ({ journey }) => journeyInterval(journey),
   )
   const [status, journey] = [progress.data, currentJourney(progress.data?.journey, progress.error)]
-  const mined = status && 'number' in status ? status.hash : undefined
-  useEffect(() => mined && onMined(mined), [mined])
+  const isSpedUp = fasterVersion(entry.hash) !== entry.hash
+  useEffect(() => (isSpedUp ? onSpedUp() : undefined), [isSpedUp])
   const isDeposit = entry.direction === 'deposit'
   const kind = isDeposit ? 'Deposit' : entry.isReturn ? 'Returned deposit' : 'Withdrawal'
   const title = `${kind} of ${amount(BigInt(entry.amount), unit)}`
@@ -144,15 +144,11 @@ type Props = { account: Address; tokens: Tokens; sent: Entry[] }
 export function Transfers({ account, tokens, sent }: Props): JSX.Element {
   const addresses = (tokens.data ?? []).map(({ l1Token }) => l1Token)
   const hidden = useHidden(`transfers:${account}`)
-  const [mined, setMined] = useState<Record<Hash, Hash>>({})
+  const [, render] = useState({})
   // Under the hash of its replacement, a transfer that was sped up merges with its log.
   const shown = sent
     .filter(({ hash }) => !hidden.items.includes(hash))
-    .map((entry) => ({
-      ...entry,
-      hash: mined[entry.hash] ?? fasterVersion(entry.hash),
-      sentAs: entry.hash,
-    }))
+    .map((entry) => ({ ...entry, hash: fasterVersion(entry.hash), sentAs: entry.hash }))
   const history = useHistory(account, addresses, shown)
   const empty = <Empty icon="bridge">Your deposits and withdrawals will appear here.</Empty>
   return (
@@ -165,7 +161,7 @@ export function Transfers({ account, tokens, sent }: Props): JSX.Element {
                 key={keyOf(entry, entries)}
                 entry={entry}
                 unit={unitOf(tokens, entry.token)}
-                onMined={(hash) => setMined((all) => ({ ...all, [entry.sentAs ?? hash]: hash }))}
+                onSpedUp={() => render({})}
                 onHide={() => hidden.add(entry.sentAs ?? entry.hash)}
               />
             ))}
